@@ -1,6 +1,6 @@
-"""The sweep's ten-minute steps run before a flow's next action, never in the middle of it.
+"""The sweep runs by itself, and its ten-minute steps run before a flow's next action, never in the middle of it.
 
-One of them erases the record of the menus sent to visitors, which changes what a button does.
+One of those steps erases the record of the menus sent to visitors, which changes what a button does.
 """
 
 from __future__ import annotations
@@ -8,7 +8,25 @@ from __future__ import annotations
 import asyncio
 from datetime import timedelta
 
+import pytest
+
+from codemojex.config.settings import Settings
 from codemojex.upkeep.queries import future_times
+from tests.support.waiting import until
+
+
+@pytest.mark.realtime
+@pytest.mark.game(sweep_seconds=Settings.model_fields["sweep_seconds"].default)
+async def test_the_sweep_ends_expired_games_by_itself_at_its_default_interval(game):
+    ada = await game.person("Ada")
+
+    for _ in range(2):  # the sweep at startup could end the first game
+        await ada.says("/new 1")
+        assert (await game.played())[-1].open
+        game.clock.forward(timedelta(minutes=2))
+        await until(game.played, "the game has ended", holds=lambda games: not games[-1].open, within_s=30)
+
+    assert [each.closed_reason for each in await game.played()] == ["clock", "clock"]
 
 
 async def test_first_sweep_finishes_before_a_flow_test_starts(game):

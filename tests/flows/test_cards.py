@@ -130,6 +130,7 @@ async def test_old_card_that_cannot_be_deleted_has_its_keyboard_removed(game, wh
     assert sum("🔐" in text for text in ada.chat.texts) == boards
 
 
+@pytest.mark.realtime  # bounds the latency that players see
 @pytest.mark.game(strict=True)
 @pytest.mark.timeout(120)
 async def test_fifty_simultaneous_guesses_are_shown_promptly_within_telegrams_limits(game):

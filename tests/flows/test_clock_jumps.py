@@ -18,6 +18,7 @@ from codemojex.testing.game import Game
 from codemojex.testing.setup import Servers, Setup, running_game
 from tests.play.makers import FAR, NEAR, SECRET
 from tests.support.system_clock import SystemClock
+from tests.support.timers import NEVER_S
 
 HOUR = timedelta(hours=1)
 LEAP = timedelta(days=400)
@@ -33,10 +34,10 @@ def deploy(system, own_database_url, codemojex_queue, queue, tmp_path, monkeypat
     """Starts a game that reads the time as a deployment does, with rate limits and retention."""
     overrides = setup._overrides
     monkeypatch.setattr(setup, "_overrides", lambda *args: replace(overrides(*args), clock=None))
-    # The tests decide when the bot reads the system clock.
+    # The tests decide when the bot reads the system clock, and when it sweeps.
     monkeypatch.setattr(SharedClock, "run", lambda clock: clock._stop.wait())
     settings = {"games_kept_days": 90, "notices_kept_days": 14, "guesses_per_second": 1, "guesses_burst": 20}
-    chosen = Setup(usual="hard classic", miniapp=True, settings=settings)
+    chosen = Setup(usual="hard classic", miniapp=True, settings=settings | {"sweep_seconds": NEVER_S})
     monkeypatch.setattr(bot, "check_owner", AsyncMock())  # each local Telegram has a new bot
     return partial(running_game, chosen, Servers(codemojex_queue, queue, own_database_url, tmp_path))
 

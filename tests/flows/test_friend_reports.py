@@ -12,7 +12,7 @@ from tests.flows.friends import STOP, accept, link_of, registered, reports_of, s
 from tests.support.wording import has_message, message_text
 
 # A periodic sweep would report a friend's result in the middle of a test.
-pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, sweep_seconds=3_600)
+pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None)
 
 
 @pytest.mark.core

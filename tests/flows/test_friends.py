@@ -16,7 +16,7 @@ from tests.flows.steps import KEPT_AFTER_FORGET
 from tests.support.wording import has_message, message_text, saw_message
 
 # A periodic sweep would report a friend's result in the middle of a test.
-pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, sweep_seconds=3_600)
+pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None)
 
 
 async def friend_names(game, player):

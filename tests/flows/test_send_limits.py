@@ -42,6 +42,7 @@ async def test_a_burst_of_group_guesses_is_fully_shown_without_delaying_another_
     assert [each.status for each in game.telegram.requests if each.status == 429] == []
 
 
+@pytest.mark.realtime  # measures the gaps at Telegram, where a delayed request shortens the next one
 async def test_group_gets_at_most_one_board_or_result_update_every_three_seconds(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")

@@ -262,15 +262,17 @@ async def test_the_app_and_the_chat_share_the_limit_on_guesses(game):
     playing = await scene(game, "solo")
     ada, app, code = playing.ada, playing.app, playing.app.secret
     turned = [code[n:] + code[:n] for n in range(1, 5)]
+    started_at = game.clock().replace(microsecond=0)  # Telegram dates messages in whole seconds
     await ada.guesses(*turned[:2])
     await app.guess(turned[2])
 
     with pytest.raises(ApiError, match="429 too_fast") as refused:
         await app.guess(turned[3])
+    refilled_s = (game.clock() - started_at).total_seconds()
     await ada.guesses(turned[3])
 
     assert len(app.board.guesses) == 3
-    assert refused.value.retry_after_s == 100
+    assert 100 - refilled_s <= refused.value.retry_after_s <= 100
     await game.pass_time(seconds=100)
     await app.guess(turned[3])
     assert len(app.board.guesses) == 4

@@ -19,6 +19,7 @@ from codemojex.miniapp.routes import ROUTES
 from codemojex.process.run import ALL_ROLES, open_parts
 from codemojex.store.errors import StoreDown
 from tests.miniapp.raw import Api
+from tests.support.waiting import WITHIN_S
 from tests.support.wording import message_text
 
 JSON = {"Content-Type": "application/json"}
@@ -132,7 +133,7 @@ async def test_malformed_http_is_answered_without_logging_the_launch_data(short_
         (b"OPTIONS * HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n", (404, "not_found")),
     ]
     for request, expected in cases:
-        assert await asyncio.wait_for(exchange(api, request), 10) == expected, request[-50:]
+        assert await asyncio.wait_for(exchange(api, request), WITHIN_S) == expected, request[-50:]
     assert game.log.lines[logged:] == []
 
 
@@ -212,7 +213,7 @@ async def test_a_bug_in_an_open_stream_ends_its_connection(game, api, monkeypatc
     reader, writer = await asyncio.open_connection(api.host, api.port)
     with contextlib.closing(writer):
         writer.write(b"GET /api/events HTTP/1.1\r\nHost: x\r\nAuthorization: tma %b\r\n\r\n" % launch)
-        received = await asyncio.wait_for(reader.read(), 5)
+        received = await asyncio.wait_for(reader.read(), WITHIN_S)
     assert (received.count(b"HTTP/1.1"), b"event: room" in received) == (1, True)
     assert "miniapp.request_failed" in game.log.stream.getvalue()
     game.log.stream.truncate(game.log.stream.seek(0))
@@ -226,7 +227,7 @@ async def test_an_action_finishes_after_its_client_disconnects(game, api, monkey
     request.cancel()
     await api.request(None, "GET", "")  # by now the server has seen the disconnection
     actions.release.set()
-    await asyncio.wait_for(actions.finished.wait(), 10)
+    await asyncio.wait_for(actions.finished.wait(), WITHIN_S)
     assert len(await game.played()) == 1
 
 
@@ -236,7 +237,7 @@ async def test_a_client_is_asked_to_retry_while_the_database_hangs(game, api, mo
     monkeypatch.setattr(server, "TIMEOUT_S", 0.01)
     assert (await api.request(ada, "POST", "api/games")).error == (503, "unavailable")
     actions.release.set()
-    await asyncio.wait_for(actions.finished.wait(), 10)
+    await asyncio.wait_for(actions.finished.wait(), WITHIN_S)
     assert len(await game.played()) == 1
 
 
@@ -272,7 +273,7 @@ async def test_a_read_that_times_out_makes_room_for_its_retry(game, api, monkeyp
         assert (await api.request(ada, "GET", "api/stats")).error == (503, "unavailable")
     actions.entered.clear()
     retry = asyncio.create_task(api.request(ada, "GET", "api/stats"))
-    await asyncio.wait_for(actions.entered.wait(), 5)
+    await asyncio.wait_for(actions.entered.wait(), WITHIN_S)
     actions.release.set()
     assert (await retry).status == 200
 

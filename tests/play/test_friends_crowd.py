@@ -30,6 +30,7 @@ from tests.play.makers import T0, mint
 from tests.support.clients import plain_http_bot
 from tests.support.servers import in_matrix
 from tests.support.statements import rows, sent_by
+from tests.support.timers import NEVER_S
 
 SENDER_ID, FIRST_CROWD_ID, FIRST_VISITOR_ID = 500, 1_000_000, 2_000_000
 TODAY, YESTERDAY = "2026-12-01", "2026-11-30"
@@ -199,6 +200,7 @@ async def test_requests_cost_the_same_with_a_crowd_of_ten_thousand(
 ):
     """SQLite has no statistics. PostgreSQL's may be missing, or date from before the crowd came."""
     monkeypatch.setattr(postgres, "PLAN_MAX_AGE_S", math.inf)  # no timer may add a statement
+    monkeypatch.setattr("codemojex.play.actions.runner.GATE_MAX_AGE_S", NEVER_S)
     async with aclosing(open_store(own_database_url, connections=1)) as store:
         await store.transact(disable_autovacuum)
         front_ends = FrontEnds(store)

@@ -19,6 +19,7 @@ from codemojex.store.errors import StoreDown, StoreLocked
 from tests.play.actions.front_end import ADA, BO, GUESS, HARD, Dispatched, new_runner
 from tests.play.makers import NEAR
 from tests.support.statements import rows
+from tests.support.timers import NEVER_S
 
 CY = Actor.in_private(Person(103, "Cy"))
 
@@ -33,6 +34,7 @@ async def runner(store, dispatched, monkeypatch):
     monkeypatch.setattr(
         "codemojex.play.actions.runner._POSTGRES_CONCURRENT_BATCHES", 1
     )  # so that any players share a batch
+    monkeypatch.setattr("codemojex.play.actions.runner.GATE_MAX_AGE_S", NEVER_S)  # a reload is a transaction
     runner = new_runner(store, dispatched)
     await runner.load_gate()
     return runner

@@ -26,7 +26,7 @@ from codemojex.store.deployment import set_maintenance
 from codemojex.store.errors import StoreDown
 from codemojex.testing.participants import Participant
 from tests.miniapp.raw import Api
-from tests.support.waiting import until
+from tests.support.waiting import WITHIN_S, until
 
 SECRET, MISS, OTHER_MISS = "🍎🍌🍇🍓", "🍌🍎🍇🍒", "🍒🍎🍇🍌"
 pytestmark = [pytest.mark.slow, pytest.mark.game(secret=SECRET)]
@@ -45,7 +45,7 @@ class Screen:
         self._events = events
 
     async def next(self) -> tuple[str, Any] | None:
-        async with asyncio.timeout(10):
+        async with asyncio.timeout(WITHIN_S):
             event = await anext(self._events, None)
         return event and (event.name, event.data)
 
