@@ -91,6 +91,7 @@ async def _finished_game(store):
     return table, receipts
 
 
+@pytest.mark.slow
 async def test_empty_database_has_no_violations(store):
     report = await _audit(store)
     assert report.holds
@@ -120,6 +121,7 @@ async def test_game_in_progress_has_no_violations(store):
 SIDE_EFFECTS = {"finish_wrong", "finish_missing"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", DAMAGE)
 async def test_injected_violation_fails_only_the_matching_check_and_includes_a_sample(store, name):
     table, receipts = await _finished_game(store)
@@ -134,6 +136,7 @@ async def test_injected_violation_fails_only_the_matching_check_and_includes_a_s
     assert found.promise.endswith(".")
 
 
+@pytest.mark.slow
 async def test_unqueued_and_unscored_guess_is_reported_once_overdue(store):
     table = await group(store)
     await table.admit((NEAR, ADA))
@@ -144,6 +147,7 @@ async def test_unqueued_and_unscored_guess_is_reported_once_overdue(store):
     }
 
 
+@pytest.mark.slow
 async def test_starved_player_is_reported_but_one_with_a_backlog_is_not(store):
     # Ada and Bo guess early, and Cy much later.
     table = await group(store)
@@ -163,6 +167,7 @@ async def test_starved_player_is_reported_but_one_with_a_backlog_is_not(store):
     assert (await store.read(lambda tx: audit(tx, table.at(230), [ADA.id]))).holds
 
 
+@pytest.mark.slow
 async def test_send_attempt_dated_in_the_future_is_reported(store):
     table = await group(store, minutes=1_440)
     await table.score(*await table.admit((NEAR, ADA)))
@@ -173,6 +178,7 @@ async def test_send_attempt_dated_in_the_future_is_reported(store):
     assert await _violation_names(store) == {"sending_since_the_future"}
 
 
+@pytest.mark.slow
 async def test_notice_pending_for_over_an_hour_is_reported(store):
     table = await group(store, minutes=1_440)
     await table.score(*await table.admit((NEAR, ADA)))
@@ -181,6 +187,7 @@ async def test_notice_pending_for_over_an_hour_is_reported(store):
     assert await _violation_names(store, T0 + timedelta(minutes=61)) == {"not_told_in_time"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("why", ["clock", "crack"])
 async def test_game_overdue_for_settlement_is_reported(store, why):
     table = await group(store, minutes=1 if why == "clock" else 1_440)
@@ -192,6 +199,7 @@ async def test_game_overdue_for_settlement_is_reported(store, why):
     assert names - {"scored_without_a_notice"} == {"not_settled_in_time"}
 
 
+@pytest.mark.slow
 async def test_open_game_with_a_closing_time_is_reported(store):
     table = await group(store)
     await _execute(store, update(games).values(closed_at=table.at(1)))
@@ -204,6 +212,7 @@ PREMATURE_NOTICES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", PREMATURE_NOTICES)
 async def test_notice_that_reveals_an_open_game_is_reported(store, case):
     table = await group(store)
@@ -218,6 +227,7 @@ async def test_notice_that_reveals_an_open_game_is_reported(store, case):
     assert await _violation_names(store) == {"told_too_early"}
 
 
+@pytest.mark.slow
 async def test_notice_of_a_correct_guess_before_settlement_is_reported(store):
     table = await group(store)
     [receipt] = await table.admit((SECRET, ADA))
@@ -227,6 +237,7 @@ async def test_notice_of_a_correct_guess_before_settlement_is_reported(store):
     assert await _violation_names(store) == {"told_too_early"}
 
 
+@pytest.mark.slow
 async def test_incremental_audit_skips_games_closed_before_the_checkpoint(store):
     # The violations are in a game that closed before the checkpoint.
     table, receipts = await _finished_game(store)
@@ -262,6 +273,7 @@ async def _forget(table, receipts):
     return []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("change", [_add_guess, _mark_pending, _add_notice, _forget])
 async def test_incremental_audit_rechecks_a_closed_game_that_changed(store, change):
     table, receipts = await _finished_game(store)
@@ -273,6 +285,7 @@ async def test_incremental_audit_rechecks_a_closed_game_that_changed(store, chan
     assert "scored_wrongly" in {found.name for found in report.violations}
 
 
+@pytest.mark.slow
 async def test_run_audit_resumes_from_the_last_clean_checkpoint(store, tmp_path):
     table, receipts = await _finished_game(store)
     settings = Settings(codemojex_home=tmp_path)
@@ -312,6 +325,7 @@ async def _drop_constraint(store, table, rule):
             raw.execute(statement)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "table", "constraint", "values"),
     [
@@ -338,6 +352,7 @@ async def test_duplicates_are_reported_if_a_unique_constraint_is_missing(
     assert [(violation.name, violation.count) for violation in report.violations] == [(name, 2)]
 
 
+@pytest.mark.slow
 async def test_two_open_games_in_a_room_are_reported(own_store):
     first = await group(own_store)
     await _execute(own_store, "DROP INDEX uq_games_open_room")
@@ -373,6 +388,7 @@ async def test_report_is_json_serializable_and_has_no_secrets(store):
         assert word not in output
 
 
+@pytest.mark.slow
 async def test_violation_has_at_most_five_samples(store):
     table = await group(store)
     receipts = await table.admit(*((wrong, ADA) for wrong in WRONG[:9]))
@@ -382,6 +398,7 @@ async def test_violation_has_at_most_five_samples(store):
     assert (found.name, found.count, found.samples) == ("scored_wrongly", 9, [r.id for r in receipts[:5]])
 
 
+@pytest.mark.slow
 async def test_game_ended_by_its_time_limit_has_no_violations(store):
     table = await group(store)
     await table.admit((NEAR, ADA), (SECRET, BO), (FAR, CY))

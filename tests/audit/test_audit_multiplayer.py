@@ -22,6 +22,8 @@ from tests.audit.damage import MULTIPLAYER_DAMAGE, finishes, member
 from tests.play.makers import ADA, BO, CY, NEAR, NO_RATE_LIMIT, NONCE, SECRET, T0, group, mint
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 NOW = T0 + timedelta(minutes=1)
 
 
@@ -93,10 +95,6 @@ async def test_settled_daily_has_no_violations(store):
     assert (await rows(store, finishes, game_id=puzzle.id))[0].won
 
 
-def _first(table, **values):
-    return update(table).where(table.c.game_id == 1).values(**values)
-
-
 # Other checks that a planted violation unavoidably fails too.
 _SIDE_EFFECTS = {
     "coached_gain": {"season_missing"},
@@ -107,7 +105,6 @@ _SIDE_EFFECTS = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", MULTIPLAYER_DAMAGE)
 async def test_injected_violation_fails_only_the_matching_check(store, name):
     table, puzzle = await _play_games(store)

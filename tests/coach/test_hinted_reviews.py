@@ -18,6 +18,8 @@ from codemojex.texts.language import language
 from codemojex.texts.markup import to_plain_text
 from tests.support.wording import has_message, message_text
 
+pytestmark = pytest.mark.slow
+
 SYMBOLS, SECRET = "🍎🍌🍇🍓🍒🍍", "🍎🍌🍇🍓"
 CODES = ["".join(code) for code in permutations(SYMBOLS, 4)]
 

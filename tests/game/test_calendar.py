@@ -41,6 +41,7 @@ def test_local_day_converts_a_timestamp_to_the_zones_date(at, day):
     assert local_day(datetime.fromisoformat(at), BERLIN) == day
 
 
+@pytest.mark.slow
 @given(st.dates(date(2000, 1, 1), date(2037, 12, 30)), st.sampled_from(ZONES))
 def test_day_end_is_the_first_instant_of_the_next_day_in_every_zone(day, tz):
     ends = day_end(day.isoformat(), tz)

@@ -28,6 +28,7 @@ def test_check_draft_returns_the_latest_contradicted_row_and_what_it_would_have_
     assert check_draft("abcd", []) is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("level", Level)
 @pytest.mark.parametrize("mode", Mode)
 def test_a_row_is_marked_exactly_when_the_draft_contradicts_a_visible_result(mode, level):

@@ -44,6 +44,7 @@ def position_for(clues, earlier_hints):
     return choose_position(FIRST, clues, earlier_hints, clues[-1].guess if clues else None, random.Random)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("answer_type", [Pegs, Total])
 def test_a_hint_rules_out_a_possible_code_or_corrects_the_last_guess(answer_type):
     outcomes = set()
@@ -62,6 +63,7 @@ def test_a_hint_rules_out_a_possible_code_or_corrects_the_last_guess(answer_type
     assert outcomes == {"rules out", "corrects"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("answer_type", [Pegs, Total])
 def test_a_search_that_reaches_its_limits_still_gives_a_new_position(monkeypatch, answer_type):
     monkeypatch.setattr(hints, "_SAMPLE_SIZE", 3)
@@ -71,6 +73,7 @@ def test_a_search_that_reaches_its_limits_still_gives_a_new_position(monkeypatch
         assert position_for(clues, earlier_hints) in {1, 2, 3, 4} - {at for _, at in earlier_hints}
 
 
+@pytest.mark.slow
 def test_the_least_certain_position_is_chosen():
     for _, clues, earlier_hints, possible_codes in random_games(Pegs):
         if len(possible_codes) > 1:
@@ -78,6 +81,7 @@ def test_the_least_certain_position_is_chosen():
             assert top_counts[position_for(clues, earlier_hints) - 1] == min(top_counts)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("answer_type", "max_passes"), [(Pegs, 14), (Total, 6)])
 def test_many_repetitive_results_at_expert_level_take_few_passes(monkeypatch, answer_type, max_passes):
     secret, absent_symbols = "".join(EXPERT.chars[:6]), EXPERT.chars[6:12]

@@ -83,6 +83,7 @@ def test_a_variation_selector_does_not_change_a_symbol(selector):
     assert parse_guess(f"⚡{selector}🌵🍄🌻🌊🌈", nature)[0] == "⚡"
 
 
+@pytest.mark.slow
 @given(TEXTS)
 @example("🍎️ 🍌︎\n🍇​🍓🍒🍍‎")
 @example("\ufe0f🍎\u200d")
@@ -91,6 +92,7 @@ def test_clusters_agrees_with_wcwidth(text):
     assert split_graphemes(text) == _reference_clusters(text)
 
 
+@pytest.mark.slow
 @given(
     st.permutations(list(FRUIT.chars)), st.lists(st.sampled_from(["", " ", *INVISIBLE, "\ufe0f"]), min_size=6)
 )
@@ -99,6 +101,7 @@ def test_any_six_distinct_symbols_round_trip_in_order(chars, noise):
     assert parse_guess("".join(map(str.__add__, six, noise)), FRUIT) == six
 
 
+@pytest.mark.slow
 @given(TEXTS)
 def test_parse_guess_returns_a_valid_guess_or_raises_a_refusal_for_any_text(text):
     try:

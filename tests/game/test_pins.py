@@ -29,6 +29,7 @@ NO_PINS = no_pins(KEYS.places)
 TWO_PINS = (None, B, None, None, E, None)  # pins at 2 and 5
 
 
+@pytest.mark.slow
 def test_merge_returns_the_symbols_unchanged_without_pins():
     assert merge([A, B, C, D, E, F], NO_PINS, KEYS) == (A, B, C, D, E, F)
     assert merge([A, B, C, D, E, F], (), KEYS) == (A, B, C, D, E, F)
@@ -124,6 +125,7 @@ _SLOTS = st.permutations(KEYS.chars).flatmap(
 )
 
 
+@pytest.mark.slow
 @given(pins=_SLOTS, symbols=st.lists(st.sampled_from((*KEYS.chars, "🚀")), max_size=8))
 def test_merge_returns_a_valid_guess_with_every_pin_or_raises_a_refusal(pins, symbols):
     try:

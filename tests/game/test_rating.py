@@ -32,6 +32,7 @@ def simulate_rating(played, skill, games, rating=INITIAL_RATING, before=0, seed=
     return rating
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("level", "mode"), _LEVELS)
 def test_a_careful_player_stays_near_the_initial_rating_on_every_level(level, mode):
     mean = sum(simulate_rating(puzzle(level, mode), CAREFUL, 300, seed=seed) for seed in range(10)) / 10

@@ -36,6 +36,7 @@ def test_score_matches_the_recorded_vectors(row):
     assert result.misplaced == 6 - row["distances"].count(0) - row["distances"].count(None)
 
 
+@pytest.mark.slow
 @given(CODES, CODES)
 def test_a_total_is_a_multiple_of_20_up_to_600_and_never_540_or_580(secret, guess):
     result = score(secret, guess)
@@ -44,6 +45,7 @@ def test_a_total_is_a_multiple_of_20_up_to_600_and_never_540_or_580(secret, gues
     assert result.exact != 5 or result.misplaced == 0
 
 
+@pytest.mark.slow
 @given(PAIRS)
 def test_only_the_secret_earns_the_maximum_score_at_every_level(pair):
     secret, guess = pair
@@ -52,6 +54,7 @@ def test_only_the_secret_earns_the_maximum_score_at_every_level(pair):
     assert (earned.exact == len(secret)) == (secret == guess)
 
 
+@pytest.mark.slow
 @given(PAIRS)
 def test_score_is_symmetric_in_secret_and_guess(pair):
     secret, guess = pair

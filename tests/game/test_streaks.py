@@ -55,6 +55,7 @@ def test_streak_stays_current_while_finishing_today_would_still_extend_it():
     assert [run.as_of(run.day + timedelta(days=n)) for n in (-1, 0, 1, 2, 3)] == [3, 3, 3, 3, 0]
 
 
+@pytest.mark.slow
 @given(st.text("x-", max_size=60))
 def test_no_week_of_a_streak_has_two_missed_days(pattern):
     for run in iter_runs(played(pattern)):
@@ -63,6 +64,7 @@ def test_no_week_of_a_streak_has_two_missed_days(pattern):
             assert len(set(week) & set(played(pattern))) >= 6
 
 
+@pytest.mark.slow
 @given(st.text("x-", min_size=1, max_size=40), st.data())
 def test_finishing_an_extra_day_never_shortens_a_streak(pattern, data):
     at = data.draw(st.integers(0, len(pattern) - 1))

@@ -61,6 +61,7 @@ def holds(tip: Advice, guess: str, code: Sequence[str]) -> bool:
     return needed == advised.get(tip.lesson, {"keep", "move", "replace"})
 
 
+@pytest.mark.slow
 def test_every_tip_holds_for_every_code_that_fits_the_results() -> None:
     rng, lessons = random.Random(6), set()
     for chars, places, games in (

@@ -200,6 +200,7 @@ def test_name_shared_by_two_emojis_resolves_to_the_one_on_the_keyboard() -> None
     ]
 
 
+@pytest.mark.slow
 @given(
     st.lists(st.sampled_from([*FRUIT, "🐶", "👍🏽", " ", ", ", "\ufe0f"]), min_size=1, max_size=12).map(
         "".join

@@ -60,6 +60,7 @@ def test_the_page_downloads_every_module_and_style_sheet_that_it_does_not_contai
     assert others == {"boot.css", "boot.js", "platform/transport.js", "types.js"}
 
 
+@pytest.mark.slow
 def test_only_the_current_hash_is_served_and_only_hashed_paths_are_immutable(tmp_path, monkeypatch):
     old_site, old_root = Site("https://x"), load_assets(STATIC_DIR).root
     monkeypatch.setattr(site, "STATIC_DIR", upgraded_page(tmp_path))

@@ -16,6 +16,8 @@ from codemojex.store import schema
 from tests.play.makers import ADA, FAR, GROUP, MISS, NEAR, SECRET, Person, friends_room, group, open_table
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 # SQLite allows one writer at a time, so it has fewer interleavings to explore.
 ROUNDS = {"PostgreSQL": 70, "SQLite": 40}
 DUELS = 200
@@ -46,7 +48,6 @@ async def _assert_audit_passes(table):
     assert report.violations == []
 
 
-@pytest.mark.slow
 async def test_earliest_admitted_crack_is_the_only_winner_in_any_scoring_order(crowd):
     for round_ in range(ROUNDS[crowd.kind]):
         # Five guesses in random order, at least one of them a crack.
@@ -76,7 +77,6 @@ async def test_earliest_admitted_crack_is_the_only_winner_in_any_scoring_order(c
     await _assert_audit_passes(table)
 
 
-@pytest.mark.slow
 async def test_first_admitted_of_two_simultaneous_cracks_wins(crowd):
     """Their guesses are admitted at once, then scored by two workers at once, and by a third that got both."""
     people = [Person(7_300_000_000 + n, f"P{n}") for n in range(3)]

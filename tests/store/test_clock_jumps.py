@@ -17,6 +17,8 @@ from tests.support.statements import rows
 from tests.support.system_clock import SystemClock
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 MINUTE, HOUR, MONTH, LEAP = timedelta(minutes=1), timedelta(hours=1), timedelta(days=30), timedelta(days=400)
 both_ways = pytest.mark.parametrize("jump", [LEAP, -2 * HOUR], ids=["forward", "back"])
 

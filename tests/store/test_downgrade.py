@@ -23,6 +23,8 @@ from tests.play.makers import mint
 from tests.support.commands import run_codemojex
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 async def store(own_database_url):
@@ -31,7 +33,6 @@ async def store(own_database_url):
     await opened.aclose()
 
 
-@pytest.mark.slow
 async def test_downgrade_then_upgrade_restores_every_row(store, own_database_url):
     # This history crosses New Year in ISO week 53.
     await store.transact(lambda tx: play_history(tx, 2, 30))
@@ -107,7 +108,6 @@ async def test_downgrade_raises_schema_error_if_the_database_is_newer_than_the_c
         await asyncio.to_thread(revision.downgrade, own_database_url)
 
 
-@pytest.mark.slow
 def test_downgrade_command_refuses_a_database_in_use(own_database_url, tmp_path):
     def downgrade():
         return run_codemojex("db", "downgrade", home=tmp_path, DATABASE_URL=own_database_url)

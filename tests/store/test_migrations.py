@@ -23,6 +23,8 @@ from codemojex.upkeep.queries import sweep
 from tests.play.makers import NONCE, SECRET, mint
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 MONDAY = datetime(2026, 11, 30, 12, tzinfo=UTC)
 ROWS_AT_0001 = (
     "INSERT INTO players (id, first_name, created_at, seen_at) VALUES (1, 'Ada', '{t}', '{t}')",

@@ -19,6 +19,8 @@ from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION
 from tests.store.backups.support import add_history, connected, contents, execute
 from tests.support.commands import run_codemojex
 
+pytestmark = pytest.mark.slow
+
 
 def schema_at(wanted, *changes):
     found = MetaData()
@@ -78,7 +80,6 @@ def test_migrations_after_the_oldest_compatible_revision_are_additive(oldest):
     assert list(incompatibilities(oldest, schema_at(revision.head()))) == []
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "change",
     [
@@ -127,7 +128,6 @@ def test_upgrade_succeeds_after_a_downgrade_by_version_0_2(own_database_url):
         assert (version_table.read_revision(tx), revision.differences(tx)) == (revision.head(), [])
 
 
-@pytest.mark.slow
 def test_backup_of_an_upgraded_database_made_by_version_0_2_can_be_restored(
     tables_of_0_2, postgres_url, empty_postgres_url, tmp_path
 ):
@@ -142,7 +142,6 @@ def test_backup_of_an_upgraded_database_made_by_version_0_2_can_be_restored(
         assert (version_table.read(tx), revision.differences(tx)) == ((revision.head(), "0037"), [])
 
 
-@pytest.mark.slow
 def test_backup_that_lacks_only_one_of_the_newer_tables_is_refused(
     postgres_url, empty_postgres_url, tmp_path
 ):

@@ -13,6 +13,8 @@ from tests.monitoring.makers import heartbeat
 from tests.store.backups.support import connected
 from tests.support.commands import run_codemojex
 
+pytestmark = pytest.mark.slow
+
 
 def record(url, *reports):
     with connected(url) as tx:

@@ -17,10 +17,6 @@ from tests.play.makers import T0
 from tests.support.statements import rows
 
 
-def _one(tx):
-    return tx.execute(text("SELECT 1")).scalar_one()
-
-
 def _add_players(tx):
     people = [{"id": n, "first_name": f"P{n}", "created_at": T0, "seen_at": T0} for n in (1, 2)]
     return tx.execute(schema.players.insert(), people)

@@ -46,6 +46,8 @@ from tests.store.backups.support import connected
 from tests.support.statements import rows
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 AS_SCORED_BY_0_2 = delete(schema.points), update(schema.tallies).values(credited=0)
 AS_SETTLED_BY_0_1 = (
     delete(schema.points),

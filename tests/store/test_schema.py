@@ -53,11 +53,13 @@ async def _stamp(store, number):
     await store.transact(lambda tx: tx.execute(stamp, {"number": number}))
 
 
+@pytest.mark.slow
 async def test_migrations_create_the_declared_schema(migrated):
     assert await migrated.read(revision.differences) == []
     assert await migrated.read(indexes.missing_indexes) == {}
 
 
+@pytest.mark.slow
 async def test_check_tables_reports_manual_changes(own_database_url):
     # Another program's table is not a difference.
     store = open_store(own_database_url)
@@ -75,6 +77,7 @@ async def test_check_tables_reports_manual_changes(own_database_url):
     await store.aclose()
 
 
+@pytest.mark.slow
 async def test_partial_indexes_have_the_declared_conditions(migrated):
     """Alembic's schema comparison ignores these conditions."""
 
@@ -132,6 +135,7 @@ def test_foreign_keys_to_players_and_cards_are_indexed():
     assert {(table.name, name) for table, name in references if name not in _first_columns(table)} == set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("table", PUBLIC_COLUMNS)
 async def test_columns_that_operators_query_exist(store, table):
     def columns(connection):
@@ -182,6 +186,7 @@ async def test_check_raises_schema_missing_for_an_empty_database(empty):
     assert await revision.current(empty) is None
 
 
+@pytest.mark.slow
 async def test_upgrade_creates_the_tables_and_check_passes(empty):
     message = await asyncio.to_thread(revision.upgrade, _url(empty))
 
@@ -190,17 +195,20 @@ async def test_upgrade_creates_the_tables_and_check_passes(empty):
     assert await revision.current(empty) == revision.head()
 
 
+@pytest.mark.slow
 async def test_an_upgrade_works_inside_a_running_event_loop_too(empty):
     revision.upgrade(_url(empty))
     await revision.check(empty)
 
 
+@pytest.mark.slow
 async def test_second_upgrade_changes_nothing_and_reports_that_it_is_up_to_date(store):
     await store.transact(lambda tx: players.upsert_player(tx, ADA, T0))
     assert "already" in await asyncio.to_thread(revision.upgrade, _url(store))
     assert len(await rows(store, schema.players)) == 1
 
 
+@pytest.mark.slow
 async def test_concurrent_upgrades_wait_for_each_other(empty):
     messages = await asyncio.gather(*(asyncio.to_thread(revision.upgrade, _url(empty)) for _ in range(4)))
     assert sum("from no tables" in message for message in messages) == 1
@@ -208,6 +216,7 @@ async def test_concurrent_upgrades_wait_for_each_other(empty):
     await revision.check(empty)
 
 
+@pytest.mark.slow
 async def test_upgrade_waits_for_a_writer_of_a_new_sqlite_file(tmp_path):
     # Another connection is writing to a file that is not in WAL mode yet.
     path = tmp_path / "new.sqlite3"
@@ -254,6 +263,7 @@ def test_an_upgrade_waits_for_a_lock_until_postgresql_cancels_an_autovacuum(post
     assert revision._with_migration_lock(make_url(postgres_url), lambda connection: connection.scalar(query))
 
 
+@pytest.mark.slow
 async def test_failed_upgrade_is_rolled_back(empty, monkeypatch):
     # Another program's table has a name that the migration needs.
     await empty.transact(lambda tx: tx.execute(text("CREATE TABLE notices (id INTEGER)")))
@@ -269,6 +279,7 @@ def test_head_is_the_newest_migration():
     assert revision.head() == revision._script_directory().get_current_head()
 
 
+@pytest.mark.slow
 async def test_schema_behind_error_names_both_revisions_and_the_fix(own_database_url, monkeypatch):
     store = open_store(own_database_url)
     present = revision.head()
@@ -281,6 +292,7 @@ async def test_schema_behind_error_names_both_revisions_and_the_fix(own_database
     await store.aclose()
 
 
+@pytest.mark.slow
 async def test_newer_schema_raises_schema_ahead_and_is_left_unchanged(own_database_url):
     store = open_store(own_database_url)
     await _stamp(store, "9999")
@@ -312,6 +324,7 @@ def test_upgrade_of_an_unreachable_database_raises_store_down(url, expected):
     assert "s3cret" not in str(raised.value)
 
 
+@pytest.mark.slow
 def test_an_upgrade_prints_nothing_and_leaves_logging_alone(tmp_path, capfd):
     import logging
 
@@ -322,6 +335,7 @@ def test_an_upgrade_prints_nothing_and_leaves_logging_alone(tmp_path, capfd):
     assert capfd.readouterr() == ("", "")
 
 
+@pytest.mark.slow
 def test_the_migrations_are_found_in_the_tree_and_in_an_installed_package(tmp_path, monkeypatch):
     tree = Path(__file__).parents[2] / "alembic"
     installed = tmp_path / "store" / "alembic"

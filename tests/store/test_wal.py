@@ -125,6 +125,7 @@ async def test_after_a_failed_sync_nothing_is_confirmed_until_the_store_is_reope
     await store.transact(add_row)
 
 
+@pytest.mark.slow
 async def test_wal_stays_bounded_while_two_stores_write_continuously(store, log, other, sqlite_url):
     second = open_store(sqlite_url)
     try:
@@ -139,6 +140,7 @@ async def test_wal_stays_bounded_while_two_stores_write_continuously(store, log,
     assert other.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
 
 
+@pytest.mark.slow
 async def test_long_reader_does_not_block_writers_and_the_wal_shrinks_afterwards(store, log, other):
     other.execute("BEGIN")
     assert count(other) == 0
@@ -151,6 +153,7 @@ async def test_long_reader_does_not_block_writers_and_the_wal_shrinks_afterwards
     assert log.stat().st_size <= WAL_SIZE_LIMIT_BYTES
 
 
+@pytest.mark.slow
 async def test_no_connection_can_write_during_a_checkpoint(store, log, other, monkeypatch):
     """A commit that races with a checkpoint can corrupt the database before SQLite 3.51.3."""
     outcomes = []

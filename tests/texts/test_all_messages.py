@@ -20,6 +20,8 @@ from tests.texts.refused import SAMPLE_REFUSALS
 from tests.texts.samples import all_samples
 from tests.texts.samples.games import PINS
 
+pytestmark = pytest.mark.slow
+
 MARK = "\ue005"
 HOSTILE = {
     "markup": "<b>&amp;</a>" * 20,
@@ -40,7 +42,6 @@ def texts(request: pytest.FixtureRequest) -> Texts:
     return texts_in(request.param)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", HOSTILE.values(), ids=HOSTILE)
 def test_every_message_is_valid_html_within_telegrams_limits(texts: Texts, name: str) -> None:
     for message in all_samples(texts, name):
@@ -48,7 +49,6 @@ def test_every_message_is_valid_html_within_telegrams_limits(texts: Texts, name:
         assert visible_text(message).strip() == visible_text(message)
 
 
-@pytest.mark.slow
 @given(name=st.text(max_size=200))
 @settings(max_examples=10, suppress_health_check=[HealthCheck.too_slow], deadline=None)
 def test_no_player_name_makes_a_message_invalid_or_too_long(name: str) -> None:
@@ -58,7 +58,6 @@ def test_no_player_name_makes_a_message_invalid_or_too_long(name: str) -> None:
             assert fits_in_message(message)
 
 
-@pytest.mark.slow
 @given(value=st.text(min_size=1, max_size=300), n=st.integers(0, 10**6))
 @settings(max_examples=50, deadline=None)
 def test_every_catalog_message_shows_its_values_literally(value: str, n: int) -> None:

@@ -165,6 +165,7 @@ def test_card_shows_a_count_of_the_players_who_do_not_fit() -> None:
     assert "…and 70 more players" in text
 
 
+@pytest.mark.slow
 @given(name=st.text(min_size=1, max_size=80), code=st.sampled_from(LANGUAGES), mode=st.sampled_from(Mode))
 @settings(deadline=None)
 def test_fifty_guesses_fit_on_a_card_with_any_player_names(name: str, code: str, mode: Mode) -> None:
@@ -180,6 +181,7 @@ def test_fifty_guesses_fit_on_a_card_with_any_player_names(name: str, code: str,
     assert visible_text(text).count(GUESS) == MAX_FEED_LINES
 
 
+@pytest.mark.slow
 @given(st.text(max_size=200))
 def test_a_short_name_has_no_entities_and_no_unbalanced_bidi_controls(name: str) -> None:
     text, found = parse_html(short_name(name), lambda _: None)

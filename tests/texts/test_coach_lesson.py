@@ -16,6 +16,8 @@ from codemojex.texts.language import Language, language
 from codemojex.texts.markup import Html, to_plain_text
 from tests.support.wording import has_message, message_text
 
+pytestmark = pytest.mark.slow
+
 SYMBOLS = "🍎🍌🍇🍓🍒🍍"
 CODES = list(permutations(range(6), 4))
 
@@ -71,7 +73,6 @@ def test_every_coach_lesson_is_consistent_with_the_game() -> None:
     assert covered >= {"solvable", "almost", "impossible", "consistent", "lucky", "narrowed"}
 
 
-@pytest.mark.slow
 def test_advice_is_rare_for_consistent_play_and_always_justified() -> None:
     rng, covered = random.Random(3), Counter[str]()
     for game in range(30):

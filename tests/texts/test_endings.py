@@ -33,6 +33,7 @@ def button_commands(**changes: Any) -> list[list[str]]:
     return [[button["callback_data"] for button in row] for row in markup["inline_keyboard"]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("language", LANGUAGES)
 def test_no_ending_of_a_won_game_shows_a_penalty(language: str) -> None:
     rng, texts = random.Random(language), texts_in(language)

@@ -120,11 +120,13 @@ def test_every_key_in_the_code_has_an_english_message() -> None:
     assert keys - set(variables("en")) == set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", LANGUAGES)
 def test_every_message_is_used(code: str) -> None:
     assert set(variables(code)) - collect_keys().words - COMPUTED_KEYS - referenced(code) == set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", LANGUAGES[1:])
 def test_translation_is_complete(code: str) -> None:
     english, translation = variables("en"), variables(code)
@@ -137,6 +139,7 @@ def test_a_translation_uses_only_the_variables_of_the_english_message(code: str)
     assert [key for key, names in variables(code).items() if not names <= english.get(key, names)] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", LANGUAGES)
 def test_every_message_can_be_formatted_with_every_number(code: str) -> None:
     lang = language(code)
@@ -146,6 +149,7 @@ def test_every_message_can_be_formatted_with_every_number(code: str) -> None:
             assert lang.say(key, **dict.fromkeys(names, n)).strip(), key
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", LANGUAGES)
 def test_plural_forms_match_the_rules_of_each_language(code: str) -> None:
     locale = babel.Locale.parse(code)

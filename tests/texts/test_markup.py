@@ -81,6 +81,7 @@ def test_a_name_cannot_change_the_direction_of_the_surrounding_text(name: str) -
     assert all(d > 0 for d in depths[:-1])
 
 
+@pytest.mark.slow
 @given(st.text(max_size=200))
 def test_no_name_breaks_the_markup_around_it(name: str) -> None:
     markup = f"<b>{language('en').name(name, 77)}</b> · 1"
@@ -91,6 +92,7 @@ def test_no_name_breaks_the_markup_around_it(name: str) -> None:
     assert not any(unicodedata.category(c) in ("Zl", "Zp") or c in "\n\r" for c in text)
 
 
+@pytest.mark.slow
 @given(st.text(max_size=100))
 def test_plain_returns_the_visible_text_of_markup(text: str) -> None:
     assert to_plain_text(Html(f"<b>{as_html(text)}</b><code>x</code>")) == f"{text}x"

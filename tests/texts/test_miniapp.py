@@ -38,6 +38,7 @@ def test_page_uses_only_literal_message_keys() -> None:
     assert re.findall(r'(?<!function )\bt\(\s*[^"\s].*', SOURCE) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", LANGUAGES)
 def test_exported_messages_match_what_fluent_formats(code: str) -> None:
     for key, message in export_strings(code)["messages"].items():

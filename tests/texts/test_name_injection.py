@@ -15,6 +15,8 @@ from tests.texts.makers import visible_text
 from tests.texts.samples import all_samples
 from tests.texts.samples.rooms import ROOM
 
+pytestmark = pytest.mark.slow
+
 SPAM_NAMES = [
     "Free TON t.me/scamchan",
     "https://scam.example",
@@ -40,7 +42,6 @@ def links(text: str) -> set[str]:
     return {command.decode("utf-16-le") for command in commands} | set(_LINKS.findall(text))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", SPAM_NAMES)
 def test_a_name_never_becomes_a_link_or_command_in_any_message(name: str) -> None:
     assert links(name)

@@ -11,6 +11,8 @@ from codemojex.texts.screen_reader import screen_reader_for
 from tests.texts.makers import visible_text
 from tests.texts.samples import all_samples
 
+pytestmark = pytest.mark.slow
+
 ENGLISH, RUSSIAN = screen_reader_for(language("en")), screen_reader_for(language("ru"))
 
 

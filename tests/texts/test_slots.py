@@ -36,6 +36,7 @@ def test_the_slots_show_pins_and_draft(draft: str, pins: tuple[str | None, ...],
     assert TEXTS.toast(draft, pins) == expected
 
 
+@pytest.mark.slow
 @given(st.permutations(BOARD.chars), st.sets(st.integers(0, 5), max_size=5), st.booleans())
 def test_a_full_draft_is_shown_as_the_merged_guess(chars: list[str], pinned: set[int], six: bool) -> None:
     pins = tuple(chars[i] if i in pinned else None for i in range(6))

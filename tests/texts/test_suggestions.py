@@ -72,6 +72,7 @@ def test_suggest_fix_corrects_a_misspelled_argument(
     assert button(TEXTS.suggest_fix(refusal, text)) == command
 
 
+@pytest.mark.slow
 @given(st.text(max_size=80))
 def test_any_arguments_give_valid_markup_and_a_button_that_fits(arguments: str) -> None:
     suggestion = TEXTS.suggest_command(f"/nwe {arguments}", COMMANDS)

@@ -29,6 +29,8 @@ from tests.play.makers import ADA, BO, NEAR, T0, mint, open_table
 from tests.support.commits import FaultyCommits
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 PLAYERS = 30
 CRASHES = ".L.F..LF"
 
@@ -81,7 +83,6 @@ async def test_sweep_settles_a_solo_game_whose_last_result_was_delivered(store, 
     assert (await table.row()).closed_reason == "out_of_guesses"
 
 
-@pytest.mark.slow
 async def test_reminders_due_at_once_are_each_sent_once(store, new_sweeper, monkeypatch):
     monkeypatch.setattr(sweeper, "MAX_PENDING_BULK", 3)
     monkeypatch.setattr(outbox, "MAX_PENDING_BULK", 3)
@@ -109,7 +110,6 @@ async def test_reminders_due_at_once_are_each_sent_once(store, new_sweeper, monk
     assert await messages_by_chat(store, "reminder") == Counter(expected)
 
 
-@pytest.mark.slow
 async def test_broadcast_reaches_each_recipient_once_across_a_run_of_unreachable_players(
     store, new_sweeper, monkeypatch
 ):
@@ -133,7 +133,6 @@ async def test_broadcast_reaches_each_recipient_once_across_a_run_of_unreachable
     assert (progress.sent, progress.ended_at) == (len(expected), T0)
 
 
-@pytest.mark.slow
 async def test_crowded_daily_is_folded_in_small_steps_despite_crashes(store, monkeypatch):
     monkeypatch.setattr(retention, "_PLAYERS_PER_STEP", 10)
     monkeypatch.setattr(retention, "_LEFTOVER_ROWS_PER_STEP", 10)

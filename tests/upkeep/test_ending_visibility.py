@@ -27,6 +27,8 @@ from tests.play.dailies import (
 )
 from tests.play.makers import ADA, BO, CY, puzzle
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 async def half_ended(sqlite_url, monkeypatch):

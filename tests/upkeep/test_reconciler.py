@@ -29,6 +29,8 @@ from tests.upkeep.damage import (
     pending_result,
 )
 
+pytestmark = pytest.mark.slow
+
 CHECKPOINT = LATER - NOTICE_GRACE_PERIOD
 
 
@@ -49,7 +51,6 @@ async def test_audit_without_damage_passes_and_only_saves_a_checkpoint_and_its_r
     assert await harness.snapshot() == expected
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("damage", DAMAGE)
 async def test_audit_reports_damage_and_one_sweep_repairs_it(harness: Harness, damage: str) -> None:
     cause, violations = DAMAGE[damage]

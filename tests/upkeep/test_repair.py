@@ -6,6 +6,8 @@ import emq
 from codemojex.upkeep.repair import repair
 from tests.upkeep.damage import DAMAGE, LATER
 
+pytestmark = pytest.mark.slow
+
 
 async def repairs(harness, *, apply):
     return {
@@ -13,7 +15,6 @@ async def repairs(harness, *, apply):
     }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("damage", DAMAGE)
 async def test_repair_lists_damage_and_fixes_it_only_with_apply(harness, damage):
     cause, violations = DAMAGE[damage]

@@ -47,6 +47,8 @@ from tests.play.makers import (
 )
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 LATER = T0 + timedelta(days=60)
 KEPT = RetentionTimes(notices=timedelta(days=10), games=timedelta(days=30))
 _messages = itertools.count(1)
@@ -161,7 +163,6 @@ async def test_pending_and_recent_notices_are_kept(store):
     ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 async def test_deleting_old_data_does_not_change_stats_or_leaderboards(store, monkeypatch, seed):
     monkeypatch.setattr(retention, "_PLAYERS_PER_STEP", 2)

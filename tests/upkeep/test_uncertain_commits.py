@@ -28,6 +28,8 @@ from tests.support.commits import FaultyCommits
 from tests.support.statements import rows
 from tests.support.waiting import running, until
 
+pytestmark = pytest.mark.slow
+
 SCRIPTS = ("FFFF", "FFFL")  # more failures than a job has attempts
 
 
@@ -76,7 +78,6 @@ async def test_coach_answers_exactly_once_despite_uncertain_commits(
     assert await notice_kinds(store) == ["answer"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("script", SCRIPTS)
 async def test_an_export_is_written_once(store, script):
     await open_table(store)

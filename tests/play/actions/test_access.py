@@ -38,6 +38,8 @@ from tests.play.actions.front_end import ADA, BO, GROUP, GUESS, HARD, in_group, 
 from tests.play.makers import T0
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 ACTIONS = {
     f"{module.name.removeprefix(f'{actions.__name__}.')}.{name}": each
     for module in pkgutil.walk_packages(actions.__path__, f"{actions.__name__}.")

@@ -26,6 +26,8 @@ from codemojex.upkeep.queries import sweep
 from tests.play.makers import mint
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 
 class Table:
     """A new player's game, played through the real actions. A host owns the room, if there is one."""
@@ -104,7 +106,6 @@ class Table:
         return result
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "level"), [("solo", Level.EASY), ("room", Level.EASY), ("room", Level.FIRST), ("daily", None)]
 )

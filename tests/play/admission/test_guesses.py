@@ -262,6 +262,7 @@ async def test_concurrent_guesses_are_serialized(store):
         assert numbers == list(range(1, 8))
 
 
+@pytest.mark.slow
 async def test_guess_that_races_settlement_is_scored_or_refused(store):
     """Whichever comes first, no guess is left in a closed game without a score."""
     for round_ in range(12):

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import asyncio
 
+import pytest
+
 from codemojex.play.aids import coaching
 from codemojex.play.aids.coaching import Question
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.rooms.games import EndReason
 from emq import mint
 from tests.play.makers import ADA, FAR, NEAR
+
+pytestmark = pytest.mark.slow
 
 
 async def _ask(table, **fields) -> str:

@@ -20,6 +20,8 @@ from codemojex.store import schema
 from tests.play.makers import ADA, BO, SECRET, group, mint, open_table
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 
 async def _tap(table, *keys, version=0, person=ADA, seconds=1):
     for key in keys:

@@ -36,6 +36,8 @@ from tests.play.makers import (
 )
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 SHORT_SECRET = SECRET[:4]
 PROOF = ("🍌🍎🍇🍓", "🍎🍌🍓🍇", "🍎🍇🍌🍓", "🍎🍌🍇🍒")  # only SHORT_SECRET gives their results
 # Without results, a hint reveals the first spot. These results leave the second less certain.

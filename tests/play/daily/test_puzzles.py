@@ -19,6 +19,8 @@ from codemojex.store import schema
 from tests.play.makers import ADA, BO, CY, FAR, NEAR, SECRET, T0, WRONG, Person, mint, puzzle
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 DAY = "2026-12-01"
 TWO_GUESSES = Limits(daily=2, per_second=0)
 
@@ -179,7 +181,6 @@ async def test_result_counts_the_finishers_and_the_players_who_did_better(store)
     assert (again.players, again.ahead) == (11, 1)
 
 
-@pytest.mark.slow
 async def test_concurrent_scoring_always_detects_that_a_player_has_finished(crowd):
     """Each worker sees only committed scores, so the last of them must see all the others."""
     table = await puzzle(crowd, limits=Limits(daily=4, per_second=0))

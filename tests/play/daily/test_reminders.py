@@ -20,6 +20,8 @@ from codemojex.store import schema
 from tests.play.makers import ADA, T0, Person, finish_days, mint
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 EVENING = T0.replace(hour=20, second=1)
 CROWD = [Person(8_600_000_000 + n, "Di") for n in range(12)]
 

@@ -18,6 +18,8 @@ from codemojex.store import schema
 from tests.play.makers import ADA, NO_RATE_LIMIT, NONCE, T0, finish_days, mint
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 _message_ids = itertools.count(1)
 
 

@@ -47,6 +47,8 @@ from tests.play.makers import ADA, BO, CY, NEAR, SECRET, T0, WRONG, mint, open_t
 from tests.play.privacy.subjects import export_all
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 
 async def violations(store, now=DUE):
     return [each.name for each in (await store.read(lambda tx: audit(tx, now))).violations]
@@ -61,7 +63,6 @@ class Crash(Exception):
     pass
 
 
-@pytest.mark.slow
 async def test_crashes_and_a_second_process_leave_each_result_and_message_once(crowd, monkeypatch):
     monkeypatch.setattr(outbox, "MAX_PENDING_BULK", 24)
     game_id = await crowded_daily(crowd)
@@ -244,7 +245,6 @@ async def test_a_downgrade_ignores_the_ending_of_a_daily_that_version_0_2_has_de
     assert revision.revision_at(sqlite_url) == "0030"
 
 
-@pytest.mark.slow
 async def test_no_transaction_of_an_ending_grows_with_the_players(sqlite_url, tmp_path):
     async def most_steps(store, player_count):
         game_id, step_counts = await crowded_daily(store, player_count), []

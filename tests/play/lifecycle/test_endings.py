@@ -30,6 +30,8 @@ from tests.play.makers import (
 )
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 DI = Person(5_000_000_104, "Di")
 
 

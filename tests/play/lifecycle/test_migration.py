@@ -22,6 +22,8 @@ from codemojex.store import schema
 from tests.play.makers import ADA, BO, FAR, NEAR, NO_RATE_LIMIT, NONCE, SECRET, T0, mint, open_table
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 OLD, NEW = -4_000_000_001, -1_009_000_000_002
 LATER = T0 + timedelta(minutes=1)
 

@@ -4,11 +4,15 @@ from __future__ import annotations
 
 import json
 
+import pytest
+
 from codemojex.play.lifecycle import scores
 from codemojex.store import schema
 from codemojex.upkeep.queries import sweep
 from tests.play.makers import ADA, BO, FAR, FAR_TOO, MISS, NEAR, NEAR_TOO, WRONG, group, mint
 from tests.support.statements import rows
+
+pytestmark = pytest.mark.slow
 
 
 async def _notices(table, **where):

@@ -176,6 +176,7 @@ async def test_the_last_guess_of_one_player_does_not_end_a_groups_game(store):
     assert (await table.score(await table.guess(NEAR, ADA))).to_settle == set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [1, 60])
 async def test_batch_takes_a_constant_number_of_statements(store, size):
     tables = [

@@ -16,6 +16,8 @@ from codemojex.store import schema
 from tests.play.makers import ADA, BO, CY, NEAR, SECRET, Person, friends_room, group, mint, puzzle
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 DI = Person(5_000_000_104, "Di")
 
 

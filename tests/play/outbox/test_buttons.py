@@ -18,6 +18,7 @@ TAPS = st.builds(
 ).filter(lambda tap: isinstance(tap.key, int) or not tap.removes)
 
 
+@pytest.mark.slow
 @given(TAPS)
 def test_tap_data_round_trips_and_fits_the_size_limit(tap: Tap) -> None:
     data = tap_data(tap)
@@ -25,6 +26,7 @@ def test_tap_data_round_trips_and_fits_the_size_limit(tap: Tap) -> None:
     assert read_tap(data) == tap
 
 
+@pytest.mark.slow
 @given(st.text())
 def test_read_tap_never_raises_on_arbitrary_text(data: str) -> None:
     tap = read_tap(data)

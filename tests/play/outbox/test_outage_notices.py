@@ -13,6 +13,8 @@ from codemojex.texts import texts_in
 from tests.play.makers import ADA, BO, GROUP, NEAR, mint, open_table
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 async def table(store):

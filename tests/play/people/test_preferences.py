@@ -15,6 +15,8 @@ from codemojex.store import schema
 from tests.play.makers import ADA, GROUP, T0
 from tests.support.statements import rows as rows_of
 
+pytestmark = pytest.mark.slow
+
 IVAN = Person(5_000_000_201, "Иван", language="ru-RU")
 
 

@@ -10,6 +10,8 @@ from codemojex.play.privacy.export import export
 from tests.play.makers import ADA, BO, FAR, MISS, NEAR, NONCE, SECRET, finish_days, group
 from tests.play.privacy.subjects import ZED, export_all, populate
 
+pytestmark = pytest.mark.slow
+
 
 async def test_export_contains_all_of_a_players_data_as_json(store):
     _, solo = await populate(store)

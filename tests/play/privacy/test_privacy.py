@@ -92,6 +92,7 @@ async def test_finished_game_keeps_the_guesses_under_a_pseudonym(store):
     assert (placeholder.id, placeholder.first_name, placeholder.username) == (guessed[0].player_id, "", None)
 
 
+@pytest.mark.slow
 async def test_forget_gives_up_the_players_solo_game(store):
     _, solo = await populate(store)
     await _forget(store)
@@ -99,12 +100,14 @@ async def test_forget_gives_up_the_players_solo_game(store):
     assert (row.state, row.closed_reason) == ("closed", "gave_up")
 
 
+@pytest.mark.slow
 async def test_forget_removes_only_that_player_from_the_leaderboards(store):
     await populate(store)
     await _forget(store)
     assert {row.player_id for row in await rows(store, schema.seasons)} == {BO.id}
 
 
+@pytest.mark.slow
 async def test_group_game_continues_and_can_be_won_after_a_player_is_forgotten(store):
     shared_game = await group(store, (ZED, BO, CY))
     await shared_game.admit((NEAR, ZED), (FAR, BO))
@@ -119,6 +122,7 @@ async def test_group_game_continues_and_can_be_won_after_a_player_is_forgotten(s
     assert {row.player_id for row in await rows(store, schema.finishes)} == {BO.id}
 
 
+@pytest.mark.slow
 async def test_unscored_crack_of_a_forgotten_player_wins_under_the_pseudonym(store):
     shared_game = await group(store, (ZED, BO))
     await shared_game.admit((SECRET, ZED))
@@ -133,6 +137,7 @@ async def test_unscored_crack_of_a_forgotten_player_wins_under_the_pseudonym(sto
     assert (data["winner"], data["winner_id"]) == ("", row.winner_id)
 
 
+@pytest.mark.slow
 async def test_forget_keeps_daily_guesses_and_drops_the_membership_and_pending_notices(store):
     def open_both(tx):
         zed, bo = [players.upsert_player(tx, person, T0) for person in (ZED, BO)]
@@ -155,6 +160,7 @@ async def test_forget_keeps_daily_guesses_and_drops_the_membership_and_pending_n
         assert row.chat_id == BO.id or row.failure == "forgotten"
 
 
+@pytest.mark.slow
 async def test_audit_passes_after_a_player_is_forgotten(store):
     await populate(store)
     await _forget(store)
@@ -172,6 +178,7 @@ async def test_forgotten_player_returns_as_a_new_player(store):
     assert "language" not in await store.read(lambda tx: preferences.chosen(tx, ZED.id))
 
 
+@pytest.mark.slow
 async def test_draft_id_of_a_forgotten_player_is_not_reused(store):
     """A draft's id identifies its guesses, so a reused id would make a new guess look like a duplicate."""
     shared_game = await group(store, (ZED, BO))
@@ -189,6 +196,7 @@ async def test_draft_id_of_a_forgotten_player_is_not_reused(store):
     assert not (await shared_game.guess(FAR, BO, message_id=bos.message_id)).duplicate
 
 
+@pytest.mark.slow
 async def test_each_forgotten_player_gets_a_different_pseudonym(store):
     shared_game = await group(store, (ZED, BO, CY))
     await shared_game.score(*await shared_game.admit((NEAR, ZED), (FAR, BO), (MISS, CY)))
@@ -206,6 +214,7 @@ def test_pseudonyms_are_outside_telegrams_id_range():
     assert not any(is_pseudonym(id) for id in (GROUP, -(1 << 52), 0, ZED.id))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["a", "%", "_", '"', "&amp;", "🍌", "classic"])
 async def test_forgetting_an_unusual_name_does_not_corrupt_other_pending_notices(store, name):
     strange = Person(ZED.id, name)
@@ -222,6 +231,7 @@ async def test_forgetting_an_unusual_name_does_not_corrupt_other_pending_notices
     assert (waiting[0]["name"], waiting[1]["name"]) == ("", "Bo")
 
 
+@pytest.mark.slow
 async def test_forget_clears_the_name_field_of_a_newly_defined_kind(store, monkeypatch):
     class Cheer(TypedDict):
         fan: str
@@ -251,6 +261,7 @@ async def _request(store, kind, person=ZED):
     return PrivacyWorker(store, lambda _: None, lambda id: mark_of(id, b"key"), "UTC", lambda: LATER)
 
 
+@pytest.mark.slow
 async def test_long_history_is_completely_forgotten_in_batches(store, monkeypatch):
     monkeypatch.setattr(forget_, "FORGET_BATCH_SIZE", 2)
     shared_game, _ = await populate(store)
@@ -277,6 +288,7 @@ async def test_long_history_is_completely_forgotten_in_batches(store, monkeypatc
     assert await identifying_rows() == []
 
 
+@pytest.mark.slow
 async def test_another_worker_resumes_an_interrupted_request(store):
     await populate(store)
     first = await _request(store, RequestKind.FORGET)

@@ -33,6 +33,8 @@ from tests.play.dailies import (
 from tests.play.makers import ADA, BO, NEAR, SECRET, T0, WRONG, mint, open_table, puzzle
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 
 async def test_a_finished_daily_counts_at_once_and_settlement_does_not_count_it_again(store):
     table = await puzzle(store)

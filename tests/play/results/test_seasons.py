@@ -6,6 +6,7 @@ import asyncio
 import itertools
 from datetime import timedelta
 
+import pytest
 from sqlalchemy import insert, update
 
 from codemojex.audit import audit
@@ -34,6 +35,8 @@ from tests.play.makers import (
     puzzle,
 )
 from tests.support.statements import rows
+
+pytestmark = pytest.mark.slow
 
 OTHER = -1_009_000_000_009
 MONTH = "2026-12"

@@ -16,6 +16,8 @@ from codemojex.store import schema
 from tests.play.makers import ADA, BO, group, puzzle
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 CROWD = [Person(5_000_000_200 + n, f"P{n}") for n in range(12)]
 
 

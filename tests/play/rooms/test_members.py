@@ -18,6 +18,8 @@ from codemojex.store.engine import StoreDown
 from tests.play.makers import ADA, BO, CY, T0
 from tests.support.statements import rows as rows_of
 
+pytestmark = pytest.mark.slow
+
 LATER = T0 + timedelta(hours=1)
 
 

@@ -15,6 +15,8 @@ from codemojex.play.views.leaderboards import Leader, Period, period_key
 from codemojex.store import schema
 from tests.play.makers import GROUP, T0
 
+pytestmark = pytest.mark.slow
+
 MONTH = "2026-12"
 
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import itertools
 
+import pytest
+
 from codemojex.game.keyboards import Level
 from codemojex.game.rating import INITIAL_RATING
 from codemojex.play.people.players import upsert_player
@@ -12,6 +14,8 @@ from codemojex.play.views import stats
 from codemojex.play.views.stats import HISTORY_PAGE_SIZE, StatsView
 from codemojex.store import schema
 from tests.play.makers import ADA, BO, FAR, MISS, NEAR, SECRET, T0, finish_days, group, open_table
+
+pytestmark = pytest.mark.slow
 
 _message_ids = itertools.count(1)
 

@@ -12,6 +12,8 @@ from tests.store.backups.support import (
 )
 from tests.support.commands import run_codemojex
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def run(sqlite_url, tmp_path):
@@ -19,7 +21,6 @@ def run(sqlite_url, tmp_path):
     return lambda line: run_codemojex(*line.split(), home=tmp_path)
 
 
-@pytest.mark.slow
 def test_json_output_names_the_database_and_settings_file(run, sqlite_url, tmp_path):
     add_player(sqlite_url, 1)
     common = {"database": sqlite_url, "settings_file": str(tmp_path / ".env"), "revision": revision.head()}

@@ -24,6 +24,8 @@ from tests.support.waiting import until
 from tests.system.deployment import on_sqlite
 from tests.system.messages import HARD_GAME_STARTED
 
+pytestmark = pytest.mark.slow
+
 
 def copy(source, target, audit=lambda tx: {}, **options):
     return backups.copy_database(source, target, audit, **options)
@@ -54,7 +56,6 @@ def test_round_trip_copy_preserves_every_value(sqlite_url, empty_postgres_url, n
             assert revision.differences(tx) == []
 
 
-@pytest.mark.slow
 @on_sqlite
 async def test_open_and_new_games_work_after_a_copy(own_postgres_url, deployment):
     bot = deployment.start("up")
@@ -158,7 +159,6 @@ def test_data_that_does_not_fit_rolls_the_copy_back(sqlite_url, empty_postgres_u
     assert revision.is_new(empty_postgres_url)
 
 
-@pytest.mark.slow
 def test_killed_copy_changes_nothing(sqlite_url, own_postgres_url, tmp_path):
     add_history(sqlite_url)
     add_player(own_postgres_url, 1)

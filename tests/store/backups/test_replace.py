@@ -10,6 +10,8 @@ from codemojex.store import backups
 from tests.store.backups.support import add_player
 from tests.support.commands import run_codemojex
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("kind", ["settings", "other database"])
 def test_backup_does_not_replace_other_files(sqlite_url, file, kind):
@@ -37,7 +39,6 @@ def test_backup_replaces_empty_files_and_damaged_backups(sqlite_url, file):
         assert backups.back_up(sqlite_url, file, replace=True).size_bytes == len(intact)
 
 
-@pytest.mark.slow
 def test_restore_reports_replaced_data_and_maintenance_mode(own_database_url, tmp_path):
     def run(command):
         done = run_codemojex(*command.split(), "--json", home=tmp_path, DATABASE_URL=own_database_url)

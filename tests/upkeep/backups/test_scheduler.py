@@ -15,7 +15,7 @@ from codemojex.upkeep.backups.catalog import catalog_file
 from codemojex.upkeep.backups.lease import BackupLease
 from codemojex.upkeep.child import RESERVE_BYTES
 
-pytestmark = pytest.mark.usefixtures("snapshots")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("snapshots")]
 
 
 def contents(bot):

@@ -26,6 +26,8 @@ from tests.play.makers import FAR, NEAR, SECRET, T0
 from tests.store.backups.support import contents
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 LATER = T0 + timedelta(days=1)
 NOTES = Notes(("🍎",), ("🍌",))
 
@@ -51,7 +53,6 @@ async def violations(app):
     return (await app.store.read(lambda tx: audit(tx, T0 + timedelta(minutes=14)))).violations
 
 
-@pytest.mark.slow
 async def test_app_games_pass_the_audit_need_no_sweep_and_are_folded_by_retention(app):
     solo, daily = await populate(app)
     assert await violations(app) == []
@@ -69,7 +70,6 @@ async def test_app_games_pass_the_audit_need_no_sweep_and_are_folded_by_retentio
     assert await rows(app.store, schema.notes, game_id=solo) == await rows(app.store, schema.coachings) == []
 
 
-@pytest.mark.slow
 async def test_app_data_is_exported_and_forgotten(app):
     _, daily = await populate(app)
 
@@ -92,7 +92,6 @@ async def test_app_data_is_exported_and_forgotten(app):
     assert len((await app.run(ADA, games.daily)).guesses) == 1  # being forgotten grants no new guesses
 
 
-@pytest.mark.slow
 async def test_app_data_survives_a_copy_and_its_games_survive_a_downgrade(
     own_database_url, dispatched, tmp_path
 ):

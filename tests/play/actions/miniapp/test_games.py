@@ -31,6 +31,8 @@ from tests.play.actions.front_end import GROUP, HARD, new_runner
 from tests.play.actions.miniapp.app import ADA, BO, REVIEW, App, in_chat, in_group
 from tests.play.makers import NEAR, SECRET
 
+pytestmark = pytest.mark.slow
+
 
 async def test_start_resumes_a_game_and_replaces_only_an_unplayed_one_of_another_level(app):
     easy = await app.solo(options=RequestedOptions(Level.EASY))

@@ -33,6 +33,8 @@ from tests.play.actions.miniapp.app import ADA, BO, CY, App, in_chat, in_group
 from tests.play.makers import FAR, NEAR, SECRET, T0
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 
 def test_message_ids_are_json_safe_integers_distinct_from_draft_and_telegram_ids():
     keys = [(player, f"key-{n}") for player in (1, 11, 2**52) for n in range(100)]

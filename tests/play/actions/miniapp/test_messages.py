@@ -27,6 +27,8 @@ from tests.play.actions.miniapp.app import ADA, BO, in_chat, in_group
 from tests.play.makers import FAR, NEAR, SECRET, T0
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("end", [EndReason.CRACKED, EndReason.OUT_OF_GUESSES, EndReason.GAVE_UP])
 async def test_a_solo_game_in_the_app_sends_nothing(app, end):
@@ -65,7 +67,6 @@ async def test_finishing_the_daily_in_the_app_updates_its_card_in_the_chat(app):
     assert await app.deliver() == {ADA.id: ["card"]}  # it loses its buttons
 
 
-@pytest.mark.slow
 async def test_player_who_becomes_ranked_in_the_app_gets_the_name_consent_prompt_in_the_chat(app):
     for _ in range(PROVISIONAL_GAMES):
         await app.guess(ADA, await app.solo(), SECRET)

@@ -31,6 +31,8 @@ from tests.play.actions.miniapp.app import ADA, BO, CY, in_chat, in_group
 from tests.play.makers import FAR, MISS, NEAR, SECRET, T0, WRONG
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("mode", "while_open", "afterwards"),
@@ -218,7 +220,6 @@ async def test_session_reflects_settings_and_earlier_games(app):
     assert together.game.game.id == group
 
 
-@pytest.mark.slow
 async def test_snapshots_take_a_constant_number_of_statements(app, statements):
     watched = []
     for actor in (Actor.for_app(Person(id, "Player")) for id in range(1, 4)):
