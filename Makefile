@@ -182,7 +182,7 @@ test-release: $(VENV)/tests ## Run the previous release's game flows and emq tes
 	@$(BIN)/python -m tests.compat.release_tests $(if $(REF),--ref $(REF)) $(ARGS)
 
 previous-release: $(VENV)/tests ## Unpack the previous release under build/, for the tests that run it.
-	@$(BIN)/python -m tests.compat.rolling.releases
+	@$(BIN)/python -m tests.support.releases
 
 screenshots: $(VENV)/tests $(JS_TOOLS) ## Test the Mini App on two phones, light and dark, and save its screens in build/screenshots. Needs Chromium and Node.js.
 	@SCREENSHOTS=$(or $(SCREENSHOTS),build/screenshots) $(BIN)/python $(PYTEST) -n $(CORES) tests/miniapp/page $(ARGS)

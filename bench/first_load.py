@@ -77,7 +77,7 @@ async def compare(rounds: int, *, http2: bool) -> None:
     """Launch both releases in turn, and print the medians."""
     from playwright.async_api import async_playwright
 
-    from tests.compat.rolling import releases
+    from tests.support import releases
     from tests.support.chromium import CHROMIUM_FLAGS, find_chromium
 
     if reason := releases.unavailable():

@@ -14,7 +14,8 @@ import tempfile
 from pathlib import Path
 
 from tests.compat.data.record import record as record_data
-from tests.compat.frozen import FOLDER, SEAL, append_interface, git
+from tests.compat.frozen import FOLDER, SEAL, append_interface
+from tests.support.releases import git
 
 CODE_BLOCK = re.compile(r"^```(?:python|sh|toml)\n.*?^```\n", re.DOTALL | re.MULTILINE)
 

@@ -1,17 +1,15 @@
 """Access to the frozen releases."""
 
 import re
-import subprocess
 from pathlib import Path
 
-ROOT = Path(__file__).parents[2]
+from tests.support.releases import ROOT, git
+
 FOLDER = Path(__file__).with_name("releases")
 
 INTERFACE = FOLDER / "interface.txt"
 """The append-only list of what the releases offered. A line is under ``[release probe]`` of the first that had it."""
 
-PREVIOUS_COMMIT, PREVIOUS_VERSION = "fe328bcf", "0.6.0"
-"""The latest release: the only one that the working tree must be able to run beside."""
 
 SEAL = "COMMIT"
 """The file that names a release's commit. Once it is committed, the files beside it must never change."""
@@ -63,10 +61,6 @@ def missing(offered, *probes):
         for line in added_by(release, probe)
         if line not in offered
     ]
-
-
-def git(*words, cwd=ROOT):
-    return subprocess.run(["git", *words], cwd=cwd, capture_output=True, check=True).stdout.decode().strip()
 
 
 def changed_since_sealed(repository=ROOT):

@@ -12,16 +12,15 @@ from tests.compat.frozen import (
     FOLDER,
     INTERFACE,
     RELEASES,
-    ROOT,
     SEAL,
     append_interface,
     changed_since_sealed,
-    git,
     interface_has_only_grown,
 )
 from tests.compat.probes.defaults import of_parameters
 from tests.compat.probes.shapes import shape
 from tests.compat.signatures import breaks, call_breaks
+from tests.support.releases import ROOT, git
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,5 @@
 """emq's call forms from 80f80da behave as they did. The test configuration turns any warning into an error."""
 
-import asyncio
-
 import pytest
 
 import emq
@@ -9,6 +7,7 @@ from emq.console import Site
 from emq.metrics import of_queue
 from emq.support.clock import now
 from emq.testing import held_job
+from tests.support.waiting import until
 
 
 @pytest.fixture
@@ -98,9 +97,7 @@ async def test_leased_minter_switches_node_id_when_another_process_takes_its_lea
         taken = lease.number
         await conn.command("SET", f"{{emq}}:node:{taken}", "another process", "EX", 60)
 
-        async with asyncio.timeout(30):
-            while lease.number == taken:
-                await asyncio.sleep(0.02)
+        await until(lambda: lease.number != taken)
 
         assert await conn.command("GET", f"{{emq}}:node:{taken}") == b"another process"
 

@@ -23,7 +23,7 @@ from codemojex.scoring import ScoreWorker
 from codemojex.store import schema
 from codemojex.testing import facts
 from tests.support.databases import database_url, postgres_url, sqlite_url, store  # noqa: F401
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 # ruff: noqa: F811
 

@@ -6,13 +6,7 @@ import re
 
 import pytest
 
-from tests.compat.frozen import (
-    RELEASES,
-    ROOT,
-    added_by,
-    interface,
-    missing,
-)
+from tests.compat.frozen import RELEASES, added_by, interface, missing
 from tests.compat.probes import (
     declared,
     defaults,
@@ -23,6 +17,7 @@ from tests.compat.probes import (
     python_api,
 )
 from tests.compat.signatures import breaks, defaults_of
+from tests.support.releases import ROOT
 
 # 2272a5b inserted fields into these result types, so the two releases disagree and the later one stands.
 # docs/reference/releases.md lists them. A new break never belongs here.

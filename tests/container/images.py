@@ -7,7 +7,7 @@ import re
 import subprocess
 from pathlib import Path
 
-from tests.compat.frozen import PREVIOUS_COMMIT
+from tests.support.releases import PREVIOUS_COMMIT
 
 ROOT = Path(__file__).parents[2]
 # An archive, because tools that scan the checkout would follow the system's absolute links to the host's files.

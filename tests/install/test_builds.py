@@ -11,9 +11,9 @@ import pytest
 
 import emq
 from codemojex.cli.deploy.build import Build
-from tests.compat.frozen import PREVIOUS_COMMIT, PREVIOUS_VERSION
 from tests.install.machine import UV, Machine
 from tests.install.projects import INSTALL_SOURCES, unpack
+from tests.support.releases import PREVIOUS_COMMIT, PREVIOUS_VERSION
 
 
 @pytest.fixture

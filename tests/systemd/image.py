@@ -7,7 +7,7 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from tests.compat.rolling.releases import BEFORE_MIGRATION
+from tests.support.releases import BEFORE_MIGRATION
 
 ROOT = Path(__file__).parents[2]
 CACHE = ROOT / "build/systemd"

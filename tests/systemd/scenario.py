@@ -10,7 +10,7 @@ from pathlib import Path
 import emq
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store import revision
-from tests.compat.rolling.releases import BEFORE_MIGRATION
+from tests.support.releases import BEFORE_MIGRATION
 from tests.support.waiting import until
 from tests.systemd.image import ROOT, Image
 from tests.systemd.server import DOMAIN, Server

@@ -24,9 +24,10 @@ from tests.compat.data.recorders.two_releases import MIDNIGHT
 from tests.compat.data.recordings import data_of
 from tests.compat.data.rows import read_tables
 from tests.compat.data.scrub import scrub, traces
-from tests.compat.frozen import SEAL, git
-from tests.compat.rolling import releases
+from tests.compat.frozen import SEAL
+from tests.support import releases
 from tests.support.postgres import postgres_server
+from tests.support.releases import git
 
 FOLDER = data_of("e6a0543") / "with-71dd5f3"
 

@@ -14,7 +14,7 @@ from tests.compat.data.record import Release
 from tests.compat.data.recordings import for_releases, has_database
 from tests.compat.data.rows import losses, read_tables
 from tests.compat.frozen import RELEASES
-from tests.compat.rolling import releases
+from tests.support import releases
 from tests.support.pooler import PGBOUNCER, pooler
 from tests.support.requirements import missing
 

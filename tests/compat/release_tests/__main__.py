@@ -6,8 +6,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tests.compat.frozen import PREVIOUS_COMMIT, git
 from tests.compat.release_tests import flask_application, game_flows, queue_tests
+from tests.support.releases import PREVIOUS_COMMIT, git
 
 
 def main():

@@ -7,7 +7,7 @@ import shutil
 from pathlib import Path
 
 from tests.compat.release_tests.running import run_pytest
-from tests.compat.rolling import releases
+from tests.support import releases
 
 # Exactly these tests fail on each release; docs/reference/releases.md says why. None may fail on the working tree.
 KNOWN_FAILURES = {"0.4.0": {"test_a_jobs_span_is_named_after_its_task"}}

@@ -6,9 +6,9 @@ change of wording or internals is listed by its line in `conflicts.OUTDATED_LINE
 
 import ast
 
-from tests.compat.frozen import ROOT
 from tests.compat.release_tests.conflicts import OUTDATED_LINES
 from tests.compat.release_tests.running import new_failures, unpack
+from tests.support.releases import ROOT
 
 FLOWS = "tests/flows"
 # A missing message raises LookupError. A missing button raises CannotDo, which is never excused.

@@ -8,10 +8,10 @@ from contextlib import suppress
 from functools import cache
 
 import emq
-from tests.compat.frozen import ROOT
 from tests.compat.probes.python_api import MODULES, NAMES
 from tests.compat.release_tests.running import new_failures, unpack
 from tests.compat.release_tests.selection import RELEASED, Api, adapt
+from tests.support.releases import ROOT
 
 DJANGO_PROJECT = "tests/emq/django/project"  # another test runs its tests in a process of their own
 

@@ -9,8 +9,8 @@ from collections import Counter
 
 import pytest
 
-from tests.compat.frozen import git
 from tests.compat.release_tests.conflicts import reason_for
+from tests.support.releases import git
 
 ONLY_VALKEY = "not (redis7 or fakeredis or cluster)"
 

@@ -16,8 +16,8 @@ from codemojex.local.miniapp_client import open_http
 from codemojex.local.telegram import LocalTelegram, Options, WebhookRetries
 from tests.compat.rolling.balancer import Balancer
 from tests.compat.rolling.processes import Launcher, Process
-from tests.compat.rolling.releases import NEW, OLD, Release
 from tests.support.ports import free_port, held
+from tests.support.releases import NEW, OLD, Release
 
 BOTS = ("bot 1", "bot 2")
 SLOTS = (*BOTS, "worker", "notifier")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.compat.rolling import releases
+from tests.support import releases
 
 
 @pytest.fixture

@@ -14,8 +14,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from tests.compat.rolling.releases import OLD, Release
-from tests.system.deployment import until
+from tests.support.releases import OLD, Release
+from tests.support.waiting import until
 
 _FORK_SERVER = Path(__file__).with_name("fork_server.py")
 _NEW_NOTICE_KINDS = {"friend_report"}  # those that the previous release cannot render

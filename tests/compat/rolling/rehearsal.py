@@ -15,7 +15,7 @@ from tests.compat.rolling.activities import NOT_CAUSED, Activity
 from tests.compat.rolling.cluster import SLOTS, Setup, open_cluster
 from tests.compat.rolling.observer import Observer, connect
 from tests.compat.rolling.players import Crowd, Player
-from tests.compat.rolling.releases import NEW, OLD, Release
+from tests.support.releases import NEW, OLD, Release
 
 BOTS_FIRST = ("bot 1", "bot 2", "worker", "notifier")
 SENDERS_FIRST = ("notifier", "worker", "bot 1", "bot 2")

@@ -12,8 +12,8 @@ from itertools import accumulate
 import pytest
 
 import emq
-from tests.compat.rolling import releases
-from tests.support.processes import eventually
+from tests.support import releases
+from tests.support.waiting import eventually
 
 TASKS = """
 import asyncio, os, emq

@@ -12,7 +12,7 @@ import emq
 from emq.queue.diagnosis import diagnose
 from emq.queue.journal import read_workers
 from emq.queue.metrics import fleet_metrics
-from tests.compat.rolling import releases
+from tests.support import releases
 from tests.support.waiting import until
 
 TASKS = """

@@ -11,10 +11,10 @@ import pytest
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store import revision
 from tests.compat.data.recorders.stage import select
-from tests.compat.rolling import releases
 from tests.compat.rolling.processes import Launcher
-from tests.compat.rolling.releases import NEW, VERSION_0_2, VERSION_0_3
-from tests.system.deployment import until
+from tests.support import releases
+from tests.support.releases import NEW, VERSION_0_2, VERSION_0_3
+from tests.support.waiting import until
 
 
 @pytest.mark.parametrize("migrated_by", [VERSION_0_2, VERSION_0_3], ids=lambda release: release.version)

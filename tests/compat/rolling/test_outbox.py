@@ -9,8 +9,8 @@ import sys
 
 import pytest
 
-from tests.compat.rolling.releases import NEW, OLD, VERSION_0_5, require
 from tests.emq.outbox.shops import AppShop
+from tests.support.releases import NEW, OLD, VERSION_0_5, require
 from tests.support.waiting import eventually
 
 TASKS = """

@@ -12,9 +12,9 @@ from sqlalchemy import NullPool, create_engine, select
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store import revision, schema
 from codemojex.store.urls import database_url
-from tests.compat.rolling import releases
 from tests.compat.rolling.processes import Launcher
-from tests.compat.rolling.releases import BEFORE_MIGRATION
+from tests.support import releases
+from tests.support.releases import BEFORE_MIGRATION
 
 
 async def test_after_a_downgrade_under_its_bot_the_previous_release_backs_up_and_restores(

@@ -5,7 +5,7 @@ import pytest
 from tests.compat.rolling.activities import ACTIVITIES
 from tests.compat.rolling.cluster import Setup
 from tests.compat.rolling.rehearsal import BOTS_FIRST, Plan, rehearse
-from tests.compat.rolling.releases import NEW, OLD
+from tests.support.releases import NEW, OLD
 
 
 @pytest.mark.timeout(600)

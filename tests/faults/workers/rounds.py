@@ -18,7 +18,6 @@ from emq.queue.views import State
 from emq.support.clock import now
 from emq.worker.claiming.triage import LEASE_EXPIRED_REASON
 from emq.worker.settling.settler import INTERRUPTED_REASON
-from tests.compat.rolling.releases import NEW, OLD
 from tests.faults.workers import journal
 from tests.faults.workers.app import LEASE_VARIABLE, STUCK, Kind
 from tests.faults.workers.checks import ENDED, History, violations
@@ -26,6 +25,7 @@ from tests.faults.workers.fleet import Service
 from tests.faults.workers.incidents import Incidents
 from tests.faults.workers.load import RATE_PERIOD_MS, RATED_LANE, Job, Load
 from tests.support.proxy import FaultProxy
+from tests.support.releases import NEW, OLD
 from tests.support.servers import ServerProcess
 
 STUCK_S = 60

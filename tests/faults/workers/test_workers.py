@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.compat.rolling import releases
 from tests.faults.lengths import SEED, WHOLE
 from tests.faults.workers.rounds import Round, play
+from tests.support import releases
 
 ONE_ATTEMPT = Round(SEED, restarts=20, attempts=1, concurrency=4, lease_s=10, healthy=True)
 

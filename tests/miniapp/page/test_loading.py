@@ -10,11 +10,11 @@ from aiohttp import web
 from playwright.async_api import expect
 
 from codemojex.miniapp import site
-from tests.compat.rolling import releases
 from tests.miniapp.page.app import FAR, NEAR, SECRET, App
 from tests.miniapp.page.devices import SMALL_LIGHT, on
 from tests.miniapp.page.gateway import cut, gateway, hang, refusal, status, visitor
 from tests.miniapp.upgrades import upgraded_page
+from tests.support import releases
 from tests.support.waiting import until
 from tests.support.wording import message_text
 

@@ -16,8 +16,11 @@ from packaging.utils import canonicalize_name
 
 import emq
 from codemojex.store import revision
-from tests.compat.frozen import PREVIOUS_COMMIT, PREVIOUS_VERSION, ROOT, git
 from tests.support.requirements import missing
+
+ROOT = Path(__file__).parents[2]
+PREVIOUS_COMMIT, PREVIOUS_VERSION = "fe328bcf", "0.6.0"
+"""The latest release: the only one that the working tree must be able to run beside."""
 
 
 @dataclass(frozen=True)
@@ -43,6 +46,10 @@ BEFORE_MIGRATION = next(
     each for each in EARLIER if revision.RELEASE_REVISIONS[each.version] < revision.head()
 )
 """The latest release whose database needs a migration."""
+
+
+def git(*words: str | Path, cwd: Path = ROOT) -> str:
+    return subprocess.run(["git", *words], cwd=cwd, capture_output=True, check=True).stdout.decode().strip()
 
 
 def has_history(release: Release) -> bool:
