@@ -27,7 +27,7 @@ from tests.support.waiting import running, until
 pytestmark = pytest.mark.core
 
 
-FAST_RETRIES = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05)
+FAST_RETRIES = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05, mark_after_s=0.01)
 
 
 async def assert_each_guess_scored_once(
@@ -123,7 +123,7 @@ async def test_guesses_that_overflow_the_buffer_are_read_from_the_database(store
     table = await group(store, limits=high_limits())
     items = await admit_guesses(table, 90)
     async with await emq.connect(valkey_url) as conn:
-        bursts = Bursts(GuessLanes(conn, queue), store, BurstLimits(held=20, flush=7))
+        bursts = Bursts(GuessLanes(conn, queue), store, BurstLimits(held=20, flush=7, mark_after_s=0.01))
 
         for item in items:
             bursts.add([item])

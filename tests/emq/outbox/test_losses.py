@@ -20,7 +20,7 @@ every_driver = pytest.mark.parametrize("store", ["sqlalchemy", "async", "django"
 NIGHT_S = 8 * 3_600
 
 
-@pytest.fixture(params=["sqlalchemy", "django"])
+@pytest.fixture(params=["sqlalchemy", pytest.param("django", marks=pytest.mark.slow)])
 def store(request) -> str:
     return request.param
 
@@ -66,6 +66,7 @@ async def test_an_empty_restart_loses_no_waiting_job_and_reruns_no_finished_one(
     assert records(caplog, "emq.outbox.lost")
 
 
+@pytest.mark.slow
 async def test_after_a_night_without_workers_only_the_unsent_job_runs(make_shop, own_real_server):
     shop = make_shop(own_real_server.url)
     async with emq.connect(own_real_server.url) as conn:
@@ -306,6 +307,7 @@ async def test_a_call_that_was_dropped_for_its_key_is_not_restored(shop, conn):
     assert (shop.ran, shop.rows()) == (["holds the key"], [])
 
 
+@pytest.mark.slow
 @app_only
 @pytest.mark.parametrize("lost", [["children"], ["root"], ["root", "children"]], ids=" and ".join)
 async def test_a_flow_finishes_whichever_of_its_queues_is_lost(shop, conn, lost):
@@ -324,6 +326,7 @@ async def test_a_flow_finishes_whichever_of_its_queues_is_lost(shop, conn, lost)
     assert (shop.ran, shop.rows()) == (["child", "root"], [])
 
 
+@pytest.mark.slow
 async def test_two_queue_servers_on_one_table_lose_nothing_and_are_named(shop, conn, own_real_server, caplog):
     shop.write(labels(5))
     async with emq.connect(own_real_server.url) as other:
@@ -350,6 +353,7 @@ async def test_the_sweep_drops_only_old_receipts_without_a_row(shop, conn, keys,
     assert await conn.command("HKEYS", receipts_key(shop.queue)) == [f"{shop.rows()[0].job_id}:2".encode()]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("age_s", "runs"), [(31, ["lost", "waiting"]), (NIGHT_S, ["waiting"])])
 async def test_rows_without_a_receipt_are_resent_only_while_their_ids_are_kept(shop, jobs, keys, age_s, runs):
     shop.write(["lost", "waiting"])
@@ -376,6 +380,7 @@ async def test_completed_ids_outlast_any_repeated_send(shop, valkey_url, keys):
         assert await conn.command("PTTL", keys.job(row.job_id)) > RESEND_UNTIL_MS
 
 
+@pytest.mark.slow
 async def test_an_acl_that_refuses_receipts_gets_a_warning_and_a_second_send(
     make_shop, own_real_server, queue, caplog
 ):

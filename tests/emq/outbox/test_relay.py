@@ -20,7 +20,7 @@ app_only = pytest.mark.parametrize("store", ["sqlalchemy"])
 """Django's tasks have no keys, and their results can be neither awaited nor cancelled."""
 
 
-@pytest.fixture(params=["sqlalchemy", "django"])
+@pytest.fixture(params=["sqlalchemy", pytest.param("django", marks=pytest.mark.slow)])
 def store(request) -> str:
     return request.param
 
@@ -93,6 +93,7 @@ async def test_a_stopping_worker_records_the_batch_that_it_is_sending(shop, jobs
     assert shop.rows()[0].sent_ms is not None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "damage",
     [{"job_id": "nonsense"}, {"queue": "a b"}, {"options": '{"later":1}'}, {"options": '{"key":""}'}],
@@ -125,6 +126,7 @@ async def test_a_refused_row_is_kept_and_blocks_no_other(shop, store, conn, capl
     assert shop.ran == ["second", "third", "broken"]
 
 
+@pytest.mark.slow
 async def test_an_unsent_row_outlasts_the_rows_on_both_sides_of_it(shop, conn):
     shop.write(["first", "postponed", "third"])
     row = shop.rows()[1]
@@ -168,6 +170,7 @@ async def test_an_unsent_job_can_be_cancelled_even_while_a_worker_sends_it(shop,
         handle.result()
 
 
+@pytest.mark.slow
 async def test_commits_need_no_queue_server_and_the_log_shows_the_backlog(
     make_shop, store, own_real_server, caplog
 ):

@@ -56,6 +56,7 @@ def test_a_job_shares_the_fate_of_its_order_after_a_caught_error(shop, emq_worke
     assert emq_worker(shop.app).completed == len(orders) == (shop.engine.name == "sqlite")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["session", "scoped", "connection"])
 async def test_an_async_engine_serves_the_caller_the_handle_and_the_relay(shop, conn, kind):
     engine = create_async_engine(
@@ -89,6 +90,7 @@ async def test_an_async_engine_serves_the_caller_the_handle_and_the_relay(shop, 
     await engine.dispose()
 
 
+@pytest.mark.slow
 def test_every_option_and_a_flow_work_in_a_transaction(shop, emq_worker):
     other = shop.app.task(queue="other", name="other", limit=1)(lambda: 7)
 
@@ -148,6 +150,7 @@ def test_a_missing_table_names_the_cure_to_the_caller_and_the_worker(shop, emq_w
             operation()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("database", ["sqlite://", "sqlite:///shop.sqlite3"])
 def test_flask_sqlalchemy_works_with_an_app_factory(emq_worker, tmp_path, database):
     db = flask_sqlalchemy.SQLAlchemy()

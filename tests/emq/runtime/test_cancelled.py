@@ -5,10 +5,14 @@ from __future__ import annotations
 import asyncio
 import gc
 
+import pytest
+
 import emq
 from emq.worker.handlers import HeldJob
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued
+
+pytestmark = pytest.mark.slow
 
 
 async def cancel_after(steps: int, task: asyncio.Task[object]) -> object:

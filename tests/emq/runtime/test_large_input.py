@@ -11,6 +11,7 @@ from emq.limits import NOTE_BYTES
 from tests.emq.flows import chain
 
 
+@pytest.mark.slow
 async def test_failure_propagates_up_a_deep_flow_in_bounded_steps(jobs: emq.Queue) -> None:
     await jobs.flows.enqueue(chain(1_100))
     (leaf,) = await jobs.claim_batch(1)

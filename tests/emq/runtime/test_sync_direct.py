@@ -110,6 +110,7 @@ async def test_close_interrupts_a_call_and_leaves_no_connection(
     await until(lambda: not proxy.open_connections)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("limit", [1, 2, 5])
 async def test_borrowed_sockets_count_against_max_connections(
     proxy: FaultProxy, direct_jobs: emq.Queue, queue: str, limit: int

@@ -98,6 +98,7 @@ async def test_outage_and_recovery_are_each_logged_once(
     assert not [record for record in caplog.records if record.exc_info]
 
 
+@pytest.mark.slow
 async def test_worker_started_during_an_outage_begins_when_the_server_returns(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:

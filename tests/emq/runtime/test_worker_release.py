@@ -80,6 +80,7 @@ async def test_an_urgent_job_overtakes_prefetched_ones_and_the_rest_keep_their_o
     assert [job.id for job in handler.started] == [*ids[:101], urgent, *ids[101:]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("prefetch", "batch", "max_held"), [(0, 1, 2), (5, 1, 7), (9, 10, 20), (25, 10, 40)])
 async def test_prefetch_option_limits_the_number_of_waiting_jobs(
     jobs: emq.Jobs, prefetch: int, batch: int, max_held: int

@@ -130,6 +130,7 @@ async def test_a_task_that_raises_keyboard_interrupt_fails_alone(jobs: emq.Queue
     assert (stats.completed, stats.dead) == (2, 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("keep_dead_ms", [None, 60_000])
 async def test_old_dead_letters_are_deleted_only_on_request(make: Maker, keep_dead_ms: int | None) -> None:
     old, recent = [(await make.dead()).id for _ in range(2)]

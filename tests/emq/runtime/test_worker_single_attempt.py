@@ -166,6 +166,7 @@ STEPS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lane", [None, A])
 @pytest.mark.parametrize(
     ("history", "runs"),
