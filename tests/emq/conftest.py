@@ -2,18 +2,31 @@
 
 from __future__ import annotations
 
-import shutil
-import tempfile
+import socket
 from collections.abc import AsyncIterator, Iterator
-from pathlib import Path
+from urllib.parse import urlsplit
 
 import pytest
 
 import emq
 from emq.keys import Keyspace
 from tests.emq.core.makers import Maker
+from tests.support.resp import packed
 from tests.support.servers import Kind, ServerProcess
 from tests.support.topologies import clustered
+
+_DELETE_TEST_QUEUES = "for _, key in ipairs(redis.call('KEYS', 'emq:{t.*')) do redis.call('DEL', key) end"
+
+
+@pytest.fixture
+def queue(queue: str, request: pytest.FixtureRequest) -> Iterator[str]:
+    """A unique queue name. Its keys are deleted afterwards, because every later SCAN would have to pass them."""
+    yield queue
+    for server in {"valkey_url", "redis7_url"}.intersection(request.fixturenames):
+        with socket.socket(socket.AF_UNIX) as wire:
+            wire.connect(urlsplit(request.getfixturevalue(server)).path)
+            wire.sendall(packed("EVAL", _DELETE_TEST_QUEUES, 0))
+            assert wire.recv(1_024) == b"$-1\r\n"
 
 
 @pytest.fixture(scope="package")
