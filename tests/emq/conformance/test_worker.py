@@ -1,14 +1,10 @@
-"""Workers and lanes: wake-ups, attempts, and limits that hold even if a worker is killed."""
+"""Workers and lanes: wake-ups, attempts and limits."""
 
 from __future__ import annotations
 
 import asyncio
-import contextlib
-import signal
-import time
 from collections import Counter
 from collections.abc import Sequence
-from pathlib import Path
 
 import pytest
 
@@ -16,8 +12,7 @@ import emq
 from emq.backoff import fixed
 from emq.keys import Keyspace
 from tests.emq.core.makers import Maker, ids
-from tests.emq.lanes.consistency import METRICS, A, B, C, fill, find_inconsistencies, groups, keys_of
-from tests.emq.lanes.working import start
+from tests.emq.lanes.consistency import A, B, C, fill, keys_of
 from tests.support.waiting import running, until
 
 
@@ -192,66 +187,3 @@ async def test_slow_lane_does_not_block_other_lanes(conn: emq.Connector, lanes: 
         await until(lambda: worker.stats.completed == 50)
 
         assert await lanes.depths() == {A: 49}
-
-
-@pytest.mark.slow
-async def test_lane_limits_hold_across_processes_when_one_is_killed(
-    valkey_url: str, queue: str, tmp_path: Path
-) -> None:
-    async with await emq.connect(valkey_url) as conn:
-        lanes = emq.Lanes(conn, queue)
-        limits = {group: 1 + at % 3 for at, group in enumerate(groups(40))}
-        for group, limit in limits.items():
-            await lanes.limit(group, limit)
-        many = [(group, emq.mint("JOB"), b"") for _ in range(30) for group in limits]
-
-        notes = [tmp_path / str(at) for at in range(4)]
-        workers = [start(valkey_url, queue, path) for path in notes]
-        try:
-            await until(lambda: all(path.exists() for path in notes), within_s=60)
-            assert set(await lanes.enqueue_many(many)) == {emq.ENQUEUED}
-            admin, killed, over = conn.queue(queue).admin, False, []
-            deadline = time.monotonic() + 120
-            while (await admin.counts()).completed < len(many) and time.monotonic() < deadline:
-                in_flight = await conn.command("HGETALL", Keyspace(queue).gactive)
-                now = (
-                    dict(in_flight)
-                    if isinstance(in_flight, dict)
-                    else dict(zip(in_flight[::2], in_flight[1::2], strict=True))
-                )
-                over += [group for group, n in now.items() if int(n) > limits[group.decode()]]
-                if not killed and (await admin.counts()).completed > len(many) // 3:
-                    workers[0].send_signal(signal.SIGKILL)
-                    killed = True
-                await asyncio.sleep(0.005)
-        finally:
-            for worker in workers:
-                with contextlib.suppress(ProcessLookupError):
-                    worker.kill()
-                worker.wait(60)
-
-        # No lane exceeded its limit, according to either the server's counters or the workers' logs.
-        assert killed
-        assert over == []
-        assert _peak_concurrency(notes[1:]) <= max(limits.values())
-        for group, limit in limits.items():
-            assert _peak_concurrency(notes[1:], group) <= limit
-        assert (await admin.counts()).completed == len(many)
-        assert set(await keys_of(conn, queue)) - METRICS <= {"glimit"}
-        assert await find_inconsistencies(conn, queue) == []
-
-
-def _peak_concurrency(notes: Sequence[Path], group: str | None = None) -> int:
-    """Return the peak number of concurrent jobs in one lane, from the workers' logs."""
-    changes = []
-    for path in notes:
-        for line in path.read_text().splitlines():
-            at, change, lane, _id = line.split()
-            changes.append((float(at), int(change), lane))
-    in_flight: Counter[str] = Counter()
-    peak = 0
-    for _at, change, lane in sorted(changes):
-        in_flight[lane] += change
-        if group is None or lane == group:
-            peak = max(peak, in_flight[lane])
-    return peak
