@@ -9,8 +9,11 @@ import pytest
 import emq
 from emq.errors import Cancelled, LeaseLost, WrongState
 from emq.queue.views import State
+from emq.worker.running import cancellations
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, fill, find_inconsistencies, keys_of
+from tests.support.steps import extend_now
+from tests.support.timers import NEVER_S
 from tests.support.waiting import running
 
 WITHIN_S = 20
@@ -52,7 +55,11 @@ async def test_cancel_refuses_a_finished_or_unknown_job(jobs: emq.Queue, make: M
     assert await jobs.result(done.id) == b""
 
 
-async def test_cancel_interrupts_the_running_handler(jobs: emq.Queue) -> None:
+@pytest.mark.parametrize("noticed_by", ["extension", "poll"])
+async def test_cancel_interrupts_the_running_handler(
+    jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch, noticed_by: str
+) -> None:
+    monkeypatch.setattr(cancellations, "POLL_INTERVAL_S", 0.005 if noticed_by == "poll" else NEVER_S)
     started, interrupted = asyncio.Event(), asyncio.Event()
 
     async def work(job: emq.HeldJob) -> None:
@@ -66,12 +73,14 @@ async def test_cancel_interrupts_the_running_handler(jobs: emq.Queue) -> None:
     id = emq.mint("JOB")
     await jobs.enqueue(id, "x")
     result = asyncio.create_task(jobs.result(id))
-    async with running(emq.Worker(jobs, work, options=emq.WorkerOptions(lease_ms=600))) as worker:
+    async with running(emq.Worker(jobs, work, options=emq.WorkerOptions(lease_ms=600_000))) as worker:
         async with asyncio.timeout(WITHIN_S):
             await started.wait()
 
             await jobs.cancel(id)
 
+            if noticed_by == "extension":
+                await extend_now(worker)
             await interrupted.wait()
             with pytest.raises(Cancelled):
                 await result

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import asyncio
+import operator
 
 import pytest
 
@@ -12,6 +12,7 @@ from emq.queue.views import State
 from tests.emq.core.makers import as_strings, pairs
 from tests.emq.lanes.consistency import A
 from tests.emq.lanes.consistency import pairs as fields_of
+from tests.support.waiting import until
 
 HOUR_MS = 3_600_000
 
@@ -66,7 +67,7 @@ async def test_completed_row_holds_only_its_state_and_expires(conn: emq.Connecto
 
     # The id is free once its record has expired.
     await conn.command("PEXPIRE", keys.job(ids[0]), 1)
-    await asyncio.sleep(0.01)
+    await until(lambda: conn.command("EXISTS", keys.job(ids[0])), holds=operator.not_)
     assert await jobs.enqueue(ids[0], b"") is emq.ENQUEUED
 
 

@@ -79,15 +79,14 @@ async def test_claims_never_exceed_the_rate_in_any_window(make: Maker, admin: Ad
     await admin.rate(10, per_ms=200)
     claimed: list[tuple[int, int]] = []  # the server's clock before each claim, and after it
 
-    before = began = await make.server_ms()
-    while before < began + 600:
+    before = await make.server_ms()
+    while len(claimed) <= 30:
         claim, after = await make.jobs.claim(), await make.server_ms()
         if claim is not None:
             claimed.append((before, after))
         before = after
 
     # Any eleven consecutive claims span at least one period.
-    assert len(claimed) > 20
     assert all(late[1] - early[0] >= 200 for early, late in zip(claimed, claimed[10:], strict=False))
 
 

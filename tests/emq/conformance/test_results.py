@@ -83,8 +83,7 @@ async def test_result_waiters_share_one_subscription_and_close_it(conn: emq.Conn
         for wait in waits:
             wait.cancel()
         await asyncio.gather(*waits, return_exceptions=True)
-        while await _listeners(conn, queue):
-            await asyncio.sleep(0.01)
+        await until(lambda: _listeners(conn, queue), holds=lambda count: count == 0)
 
 
 async def test_result_raises_on_timeout_and_for_an_unknown_job(jobs: emq.Queue, make: Maker) -> None:

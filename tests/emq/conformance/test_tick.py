@@ -52,7 +52,6 @@ async def test_a_job_without_a_wake_token_does_not_wait_for_the_blocking_pop(
 
     monkeypatch.setattr(waiting, "WAIT_TICKS", 100_000)
     monkeypatch.setattr(waiting, "MAX_WAIT_S", 600)
-    monkeypatch.setattr("emq.worker.upkeep.heartbeat.FINAL_TIMEOUT_S", 60)
     if fault == "dead wait":
         monkeypatch.setattr(emq.Connector, "block_pop", lambda *_: asyncio.Event().wait())
     elif fault == "none":  # the tick's token must suffice

@@ -305,6 +305,7 @@ async def test_heartbeat_replies_are_not_delivered_as_events(
         await subscription.aclose()
 
 
+@pytest.mark.slow
 async def test_slow_listener_drops_the_oldest_events_from_a_bounded_buffer(
     valkey_url: str, queue: str
 ) -> None:
@@ -313,7 +314,8 @@ async def test_slow_listener_drops_the_oldest_events_from_a_bounded_buffer(
         events = conn.queue(queue).events
         many = [Event("completed", id) for id in ids(10_500)]
         await events.publish_many(many)
-        await until(lambda: len(subscription._messages) == 10_000)
+        await until(lambda: any(many[-1].job.encode() in last for last in [*subscription._messages][-1:]))
+        assert len(subscription._messages) == 10_000
 
         first = decode_event(await subscription.next() or b"")
         await subscription.aclose()

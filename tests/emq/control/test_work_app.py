@@ -15,10 +15,11 @@ import emq
 from emq.cli.runner.config import CLEANUP_TIMEOUT_S, LIFESPAN_TIMEOUT_S
 from emq.cli.runner.supervisor import KILL_AFTER_S
 from emq.worker.options import COMMAND_GRACE_MS
+from tests.emq.control.command import run_here
 from tests.emq.control.work_command import Work
 from tests.support.processes import alive
 from tests.support.servers import ServerProcess
-from tests.support.waiting import eventually
+from tests.support.waiting import eventually, until
 
 pytestmark = pytest.mark.slow
 
@@ -129,10 +130,15 @@ async def test_a_busy_worker_of_three_queues_keeps_few_connections(
         await conn.queue("q").enqueue_many([call("order", count=1) for _ in range(100)])
         await conn.queue("q.bill").enqueue_many([call("bill") for _ in range(30)])
         running, most = await work.start("shop:app"), 0
-        while (await conn.queue("q.ship").counts()).completed < 100:
+
+        async def count_clients_and_check_progress() -> bool:
+            nonlocal most
+            completed = (await conn.queue("q.ship").counts()).completed
             ((_, clients),) = await conn.on_each_primary("CLIENT", "LIST")
             most = max(most, len(clients.splitlines()) - 1)
-            await asyncio.sleep(0.01)
+            return completed == 100
+
+        await until(count_clients_and_check_progress)
         await running.ended(signal.SIGTERM)
 
     assert 3 < most <= 11  # two for each queue, two pools of two, and one for the node id
@@ -253,13 +259,8 @@ async def test_a_terminal_shows_each_job(billing, jobs) -> None:
 
 async def test_repeats_cancel_deletes_a_repeat(billing, jobs) -> None:
     await billing("billing:app", "--until-empty")
-    words = ("-m", "emq", "repeats", jobs.name, "--cancel", "task:render", "--json")
+    words = ("repeats", jobs.name, "--cancel", "task:render", "--json", "--url", jobs.conn.url)
 
     for code, outcome in ((0, "cancelled"), (1, "gone")):
-        run = await asyncio.create_subprocess_exec(sys.executable, *words, env=billing.environment, stdout=-1)
-        output, _ = await run.communicate()
-        assert (run.returncode, json.loads(output)["outcome"], await jobs.repeats.browse()) == (
-            code,
-            outcome,
-            [],
-        )
+        done = await asyncio.to_thread(run_here, words, "", code)
+        assert (json.loads(done.stdout)["outcome"], await jobs.repeats.browse()) == (outcome, [])

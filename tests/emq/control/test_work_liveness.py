@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import json
 import signal
+from pathlib import Path
 from urllib.error import HTTPError
+from urllib.parse import urlsplit
 from urllib.request import ProxyHandler, build_opener
 
 import pytest
@@ -14,7 +16,6 @@ import emq
 from emq.keys import Keyspace
 from tests.emq.control.work_command import Running, Work
 from tests.support.processes import alive
-from tests.support.proxy import FaultProxy
 
 pytestmark = pytest.mark.slow
 
@@ -52,43 +53,31 @@ async def enqueue(jobs: emq.Queue, action: str, lane: str | None = None) -> str:
 
 
 async def test_a_hung_thread_fails_the_probe_and_ends_the_process_after_its_healthy_jobs(
-    work: Work, jobs: emq.Queue, valkey_url: str
+    work: Work, jobs: emq.Queue, valkey_url: str, short_folder: Path
 ) -> None:
     other = jobs.conn.queue(f"{jobs.name}.other")
-    async with FaultProxy(valkey_url) as proxy:
-        await proxy.stop()
-        flags = (
-            "--url",
-            proxy.url,
-            "--liveness",
-            "0",
-            "--metrics",
-            "0",
-            "--grace",
-            "0",
-            "--remember",
-            "7200",
-        )
-        running = await work.start("letters:perform", other.name, *flags, *QUICK)
-        port = await port_of(running, "/live")
-        await running.logged("retrying")
-        assert await get(port) == (200, "ok\n"), "a server outage is no reason for a restart"
-        assert (await get(port, "/other"))[0] == 404
+    socket = short_folder / "s"  # the server is unavailable until this leads to it
+    flags = f"--url unix://{socket} --liveness 0 --metrics 0 --grace 0 --remember 7200".split()
+    running = await work.start("letters:perform", other.name, *flags, *QUICK)
+    port = await port_of(running, "/live")
+    await running.logged("retrying")
+    assert await get(port) == (200, "ok\n"), "a server outage is no reason for a restart"
+    assert (await get(port, "/other"))[0] == 404
 
-        hung, healthy = await enqueue(jobs, "thread", LANE), await enqueue(other, "wait")
-        await proxy.start()
-        metrics_port = await port_of(running, "metrics")
-        message = await running.logged("is stuck")
+    hung, healthy = await enqueue(jobs, "thread", LANE), await enqueue(other, "wait")
+    socket.symlink_to(urlsplit(valkey_url).path)
+    metrics_port = await port_of(running, "metrics")
+    message = await running.logged("is stuck")
 
-        assert "in 15 s" in message  # ten leases and the grace period
-        assert "--processes 1" in message
-        assert (await get(port))[0] == 503
-        _, metrics = await get(metrics_port, "/metrics")
-        assert f'emq_worker_stuck{{queue="{jobs.name}"}} 1.0' in metrics
-        assert f'emq_worker_overdue_handlers{{queue="{jobs.name}"}} 1.0' in metrics
-        assert await jobs.admin.state(hung) == "active", "it keeps its lane while its thread runs"
-        (work.folder / "go").touch()
-        code, _, _ = await running.ended()
+    assert "in 15 s" in message  # ten leases and the grace period
+    assert "--processes 1" in message
+    assert (await get(port))[0] == 503
+    _, metrics = await get(metrics_port, "/metrics")
+    assert f'emq_worker_stuck{{queue="{jobs.name}"}} 1.0' in metrics
+    assert f'emq_worker_overdue_handlers{{queue="{jobs.name}"}} 1.0' in metrics
+    assert await jobs.admin.state(hung) == "active", "it keeps its lane while its thread runs"
+    (work.folder / "go").touch()
+    code, _, _ = await running.ended()
 
     assert (code, await other.admin.state(healthy)) == (1, "completed")
     assert await jobs.conn.command("TTL", Keyspace(other.name).job(healthy)) > 3_600

@@ -13,7 +13,7 @@ import emq
 from emq.keys import slot
 from tests.emq.core.makers import ids
 from tests.support.topologies import TestCluster
-from tests.support.waiting import eventually, until
+from tests.support.waiting import eventually, running, until
 
 
 class Migration:
@@ -105,9 +105,7 @@ class Workload:
     async def verify(self) -> None:
         """Wait for the workers, then check that every job completed exactly once."""
         await until(lambda: len(self.runs) >= len(self.sent))
-        async with asyncio.timeout(90):
-            while await self._completed() < len(self.sent):
-                await asyncio.sleep(0.01)
+        await until(self._completed, holds=lambda count: count >= len(self.sent))
         assert self.runs == Counter(self.sent)
 
     async def _completed(self) -> int:
@@ -125,12 +123,8 @@ class Workload:
         return self.sent[-1], payload
 
 
-@contextlib.asynccontextmanager
-async def working(queue: emq.Queue, handler: Callable, **options: int) -> AsyncIterator[None]:
-    worker = emq.Worker(queue, handler, options=emq.WorkerOptions(beat_ms=50, concurrency=8, **options))
-    running = asyncio.create_task(worker.run())
-    try:
-        yield
-    finally:
-        worker.stop()
-        await running
+def working(queue: emq.Queue, handler: Callable, **options: int) -> contextlib.AbstractAsyncContextManager:
+    """Run a worker that polls often during the block."""
+    return running(
+        emq.Worker(queue, handler, options=emq.WorkerOptions(beat_ms=50, concurrency=8, **options))
+    )

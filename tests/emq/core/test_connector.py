@@ -7,6 +7,7 @@ import socket
 import threading
 from collections.abc import Callable, Coroutine
 from typing import Any
+from unittest import mock
 
 import pytest
 
@@ -22,9 +23,11 @@ from tests.support.waiting import until
 @pytest.mark.slow
 async def test_block_pop_outlasts_the_socket_timeout(server_url: str, queue: str) -> None:
     keys = Keyspace(queue)
-    async with await emq.connect(server_url + "&socket_timeout=2") as conn:
-        waiting = asyncio.create_task(conn.block_pop(keys.wake, 60.0, keys.own_wake))
-        await asyncio.sleep(2.5)
+    async with await emq.connect(server_url + "&socket_timeout=60") as conn:
+        assert conn._timeout_s == 60
+        with mock.patch.object(conn, "_timeout_s", 0.01):
+            waiting = asyncio.create_task(conn.block_pop(keys.wake, 60.0, keys.own_wake))
+            await asyncio.sleep(0.1)
         assert not waiting.done()
 
         await emq.Jobs(conn, queue).enqueue(emq.mint("JOB"), b"")
@@ -123,6 +126,7 @@ def test_job_methods_work_on_asyncio_and_uvloop_with_both_protocols(
     run(exercise_job_methods(f"{server_url}&protocol={protocol}", queue))
 
 
+@pytest.mark.slow
 def test_connectors_in_separate_threads_are_independent(valkey_url: str, queue: str) -> None:
     outcomes: list[object] = []
 

@@ -8,6 +8,8 @@ import gc
 import pytest
 
 import emq
+from emq import nodes
+from emq.connection.wire import Wire
 from emq.scripts import Script
 from tests.support.proxy import FaultProxy
 from tests.support.requirements import require_program
@@ -24,7 +26,9 @@ def tls_url():
 
 
 @pytest.mark.parametrize("loop", ["asyncio", "uvloop"])
-def test_closing_is_quiet(tls_url, loop, caplog):
+def test_closing_is_quiet(tls_url, loop, caplog, monkeypatch):
+    monkeypatch.setattr(nodes, "RELEASE_TIMEOUT_S", 0.01)
+
     async def close_after_drop():
         async with FaultProxy(tls_url, resp=False) as proxy:
             async with emq.connect(proxy.url) as conn:
@@ -52,14 +56,22 @@ READS = {
 
 
 @pytest.mark.parametrize("name", READS)
-async def test_a_read_is_repeated(tls_url, queue, name):
-    async with FaultProxy(tls_url, resp=False) as proxy, emq.connect(proxy.url + "&socket_timeout=2") as conn:
+async def test_a_read_is_repeated(tls_url, queue, monkeypatch, name):
+    used, dropped, exchange = set(), set(), Wire.exchange
+
+    def exchange_with_short_timeout_if_dropped(wire, parts, expected, timeout_s, *more):
+        used.add(wire)
+        return exchange(wire, parts, expected, 0.01 if wire in dropped else timeout_s, *more)
+
+    monkeypatch.setattr(Wire, "exchange", exchange_with_short_timeout_if_dropped)
+    async with FaultProxy(tls_url, resp=False) as proxy, emq.connect(proxy.url) as conn:
         jobs, id = conn.queue(queue), emq.mint("JOB")
         await jobs.enqueue(id, "")
         await jobs.complete(id, (await jobs.claim()).token)
         expected = await READS[name](jobs, id)
         await asyncio.gather(*(conn.command("PING") for _ in range(3)))
         proxy.freeze()
+        dropped |= used
 
         assert await READS[name](jobs, id) == expected
 

@@ -25,7 +25,6 @@ async def test_connect_warns_once_for_each_evicting_policy(
     protocol: int,
     warns: bool,
 ) -> None:
-    monkeypatch.setattr(eviction, "TIMEOUT_S", 60.0)
     monkeypatch.setattr(eviction, "_warned_policies", set())
     own_real_server.command("ACL", "SETUSER", "app", "on", ">hunter2", "~*", "+@all", *denied)
     url = f"{own_real_server.url}&username=app&password=hunter2&protocol={protocol}"
@@ -44,7 +43,6 @@ async def test_connect_warns_once_for_each_evicting_policy(
 def test_cli_commands_warn_about_an_evicting_policy(
     own_real_server: ServerProcess, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(eviction, "TIMEOUT_S", 60.0)
     monkeypatch.setattr(eviction, "_warned_policies", set())
     own_real_server.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
+from unittest import mock
 
 import pytest
 
@@ -13,6 +14,7 @@ from emq.results import Counts
 from tests.emq.core.makers import load_scripts, pairs
 from tests.support.proxy import FaultProxy
 from tests.support.servers import ServerProcess
+from tests.support.waiting import until
 
 
 @pytest.fixture
@@ -115,8 +117,7 @@ async def test_claim_with_a_lost_reply_is_not_repeated_and_its_jobs_are_reaped(
     proxy.heal()
 
     assert await jobs.counts() == Counts(0, 3, 0, 0)
-    while await jobs.reap() < 1:
-        await asyncio.sleep(0.002)
+    await until(jobs.reap)
     assert len(await jobs.claim_batch(5)) >= 1
 
 
@@ -146,12 +147,15 @@ async def test_connection_closed_while_idle_is_replaced_silently(
 async def test_unresponsive_server_raises_uncertain_and_the_connection_is_dropped(
     own_real_server: ServerProcess, queue: str
 ) -> None:
-    async with await emq.connect(own_real_server.url + "&socket_timeout=2") as conn:
+    async with await emq.connect(own_real_server.url) as conn:
         jobs, burst = emq.Jobs(conn, queue), pairs(5)
         await jobs.enqueue_many(burst[:2])
 
         own_real_server.pause()
-        with pytest.raises(emq.Uncertain, match=r"no reply within 2 s") as uncertain:
+        with (
+            mock.patch.object(conn, "_timeout_s", 0.05),
+            pytest.raises(emq.Uncertain, match=r"no reply within 0\.05 s") as uncertain,
+        ):
             await jobs.enqueue_many(burst)
         own_real_server.resume()
 
@@ -188,6 +192,7 @@ async def test_a_cancelled_call_drops_its_connection_and_the_next_reads_its_own_
         assert await conn.command("ECHO", "mine") == b"mine"
 
 
+@pytest.mark.slow
 async def test_cancelled_calls_leave_no_stale_reply_on_a_connection(conn: emq.Connector, queue: str) -> None:
     jobs = emq.Jobs(conn, queue)
     for turn in range(60):

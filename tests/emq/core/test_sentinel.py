@@ -27,6 +27,7 @@ def watched() -> Iterator[SentinelGroup]:
     watched = SentinelGroup(folder)
     try:
         watched.start()
+        watched.disable_automatic_failover()
         yield watched
     finally:
         watched.stop()

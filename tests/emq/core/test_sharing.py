@@ -27,20 +27,12 @@ async def proxy(valkey_url: str) -> AsyncIterator[FaultProxy]:
         yield proxy
 
 
-@pytest.fixture
-def never_stalled(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Keep a pause on a busy machine from making requests open another connection."""
-    monkeypatch.setattr("emq.connection.wire.STALLED_AFTER_S", 600)
-
-
 def echoes(conn: emq.Connector, count: int) -> list[asyncio.Task]:
     return [asyncio.create_task(conn.run(ECHO, ["key"], [number])) for number in range(count)]
 
 
 @pytest.mark.parametrize("limit", [1, 32])
-async def test_no_request_waits_for_the_reply_to_another(
-    proxy: FaultProxy, never_stalled, limit: int
-) -> None:
+async def test_no_request_waits_for_the_reply_to_another(proxy: FaultProxy, limit: int) -> None:
     async with emq.connect(f"{proxy.url}&max_connections={limit}") as conn:
         proxy.mute()
         before, requests = proxy.counts.commands, echoes(conn, 50)
@@ -54,6 +46,7 @@ async def test_no_request_waits_for_the_reply_to_another(
         assert await asyncio.gather(*echoes(conn, 1)) == [b"0"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 async def test_mixed_requests_get_their_own_replies_while_others_are_cancelled(
     valkey_url: str, queue: str, seed: int
@@ -88,7 +81,7 @@ async def test_mixed_requests_get_their_own_replies_while_others_are_cancelled(
 
 
 async def test_a_cancelled_request_fails_no_other_and_its_connection_is_then_closed(
-    proxy: FaultProxy, never_stalled
+    proxy: FaultProxy,
 ) -> None:
     async with emq.connect(proxy.url) as conn:
         first, second, third = echoes(conn, 3)
@@ -100,11 +93,10 @@ async def test_a_cancelled_request_fails_no_other_and_its_connection_is_then_clo
         await until(lambda: not proxy.open_connections)
 
 
-async def test_new_requests_do_not_postpone_the_timeout_of_a_dead_connection(
-    proxy: FaultProxy, never_stalled
-) -> None:
-    async with emq.connect(proxy.url + "&socket_timeout=1") as conn:
+async def test_new_requests_do_not_postpone_the_timeout_of_a_dead_connection(proxy: FaultProxy) -> None:
+    async with emq.connect(proxy.url) as conn:
         proxy.freeze()
+        conn._timeout_s = 0.2
         requests = echoes(conn, 1)
 
         async with asyncio.timeout(60):
@@ -129,7 +121,7 @@ async def test_a_silent_connection_gets_no_new_requests(
         lost.cancel()
 
 
-async def test_a_blocking_command_delays_no_other_request(valkey_url: str, queue: str, never_stalled) -> None:
+async def test_a_blocking_command_delays_no_other_request(valkey_url: str, queue: str) -> None:
     async with emq.connect(valkey_url + "&socket_timeout=600") as conn:
         blocked = asyncio.create_task(conn.command("BLPOP", f"{queue}:nothing", 600))
 
@@ -155,13 +147,16 @@ async def test_a_request_that_waits_for_the_limit_is_not_overtaken_for_ever(
 
 
 async def test_requests_that_wait_for_one_connection_fail_together_as_not_sent(proxy: FaultProxy) -> None:
-    async with emq.connect(proxy.url + "&socket_timeout=0.5") as conn:
+    async with emq.connect(proxy.url) as conn:
         proxy.cut()
         await until(lambda: not proxy.open_connections)
         proxy.half_open()
         before = proxy.counts.connections
 
-        errors = await asyncio.gather(*echoes(conn, 8), return_exceptions=True)
+        requests = echoes(conn, 8)
+        await until(lambda: proxy.open_connections)
+        proxy.cut()
+        errors = await asyncio.gather(*requests, return_exceptions=True)
 
         assert all(isinstance(error, emq.NotSent) for error in errors)
         assert proxy.counts.connections == before + 1

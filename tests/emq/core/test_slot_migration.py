@@ -141,6 +141,7 @@ async def test_every_job_runs_once_regardless_of_key_migration_order(
     assert not migration.target.exists(keys.base)
 
 
+@pytest.mark.realtime
 async def test_a_job_whose_lease_expires_during_a_migration_runs_again(
     conn: emq.Connector, keys: Keyspace, migration: Migration
 ) -> None:

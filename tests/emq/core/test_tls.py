@@ -70,7 +70,7 @@ async def test_untrusted_certificate_is_refused_unless_verification_is_off(
 async def test_plain_connection_to_a_tls_port_raises_not_sent(tls: tuple[str, Path]) -> None:
     url, _ = tls
     with pytest.raises(emq.NotSent, match="rediss://"):
-        await emq.connect(url.replace("rediss", "redis") + "?socket_timeout=2")
+        await emq.connect(url.replace("rediss", "redis"))
 
 
 @pytest.mark.parametrize("scheme", ["rediss", "rediss+cluster"])

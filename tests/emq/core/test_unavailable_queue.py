@@ -58,8 +58,20 @@ async def succeed(job: emq.HeldJob) -> emq.Result:
 
 @pytest.mark.parametrize(("fault", "backlog"), [("migrating", 1_100), ("frozen", 2)])
 async def test_an_unavailable_parent_stalls_neither_jobs_nor_other_parents_nor_shutdown(
-    cluster: TestCluster, stuck: emq.Queue, migration: Migration, fault: str, backlog: int
+    cluster: TestCluster,
+    stuck: emq.Queue,
+    migration: Migration,
+    monkeypatch: pytest.MonkeyPatch,
+    fault: str,
+    backlog: int,
 ) -> None:
+    # A worker's own connections give up on the frozen node after these times.
+    for timeout in (
+        "connection.eviction.TIMEOUT_S",
+        "connection.native._PROBE_TIMEOUT_S",
+        "nodes.RELEASE_TIMEOUT_S",
+    ):
+        monkeypatch.setattr(f"emq.{timeout}", 0.2)
     names = (f"{fault}.{at}" for at in range(100))
     elsewhere = (name for name in names if cluster.owner(slot(name)) is not cluster.owner(migration.slot))
     children, healthy = stuck.conn.queue(next(elsewhere)), stuck.conn.queue(next(elsewhere))

@@ -47,7 +47,7 @@ def django_project(queue_url: str, queues: list[str], outbox_url: sa.URL | None)
     finally:
         for thread in threading.enumerate():  # a stopped relay closes its connection in the background
             if thread.name.startswith("emq-outbox"):
-                thread.join(5)
+                thread.join(60)
         _producer(queue_url).close()
         _producer.cache_clear()
         _queue.cache_clear()

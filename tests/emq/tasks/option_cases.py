@@ -70,10 +70,7 @@ class Case(contextlib.ExitStack):
         await until(lambda: set(labels) <= set(self.started))
 
     async def until_states(self, ids: list[str], *states: str) -> None:
-        deadline = asyncio.get_running_loop().time() + 60
-        while (found := await self.jobs.admin.states(ids)) != list(states):
-            assert asyncio.get_running_loop().time() < deadline, f"the jobs are {found}, not {states}"
-            await asyncio.sleep(0.005)
+        await until(lambda: self.jobs.admin.states(ids), f"the jobs are {states}", holds=list(states).__eq__)
 
     async def can_claim(self) -> bool:
         """Return whether a further worker would get a job."""

@@ -52,6 +52,7 @@ def test_defining_tasks_and_preparing_calls_contacts_no_server(monkeypatch):
     assert emq.tasks(app) is not nightly.queue
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_async", [False, True])
 def test_the_fixture_applies_the_lifespan_once_and_the_middleware_in_order(emq_worker, is_async):
     events = []
@@ -148,6 +149,7 @@ def test_raise_errors_raises_the_tasks_exception_without_retrying(emq_worker):
     assert (calls, raised.traceback[-1].name) == ([1], "broken")
 
 
+@pytest.mark.slow
 async def test_raise_errors_reports_a_job_that_dies_without_an_exception(jobs):
     await jobs.enqueue(*emq.task(name="unknown")(lambda: None).job())
 
@@ -155,6 +157,7 @@ async def test_raise_errors_reports_a_job_that_dies_without_an_exception(jobs):
         await run_until_empty(jobs, emq.tasks(emq.task(lambda: None)), raise_errors=True)
 
 
+@pytest.mark.slow
 def test_the_calls_of_one_test_share_an_event_loop(emq_worker):
     app, loops = emq.App(), set()
 
@@ -178,12 +181,14 @@ async def test_a_stopping_worker_waits_for_a_task_that_must_finish_unless_given_
     @app.task(queue=jobs.name, attempts=1, finish=True)
     async def charge() -> None:
         started.set()
+        await stopped.wait()
         await asyncio.sleep(0.1 if grace_ms is None else 60)
 
-    started, handle = asyncio.Event(), await charge.aenqueue()
+    started, stopped, handle = asyncio.Event(), asyncio.Event(), await charge.aenqueue()
     async with running(emq.Worker(jobs, emq.tasks(app), options=emq.WorkerOptions(grace_ms=1))) as worker:
         await until(started.is_set)
         worker.stop(grace_ms=grace_ms)
+        stopped.set()
 
     assert await handle.status() == state
     assert all("finish=True" in letter.reason for letter in await jobs.dead_letters.browse())

@@ -17,6 +17,7 @@ from emq.errors import Died, MalformedArgument, ResultError
 from emq.testing import held_job, run_until_empty
 from tests.emq.tasks import process_tasks
 from tests.emq.tasks.process_tasks import hang, misbehave, overrun, whoami
+from tests.support.forks import Program
 from tests.support.processes import alive, children
 from tests.support.waiting import until
 
@@ -77,9 +78,7 @@ async def test_each_failure_fails_only_its_own_job(jobs: emq.Queue) -> None:
 
 async def test_cancelling_kills_the_child_and_its_subprocess(jobs: emq.Queue, tmp_path: Path) -> None:
     handle = await hang.enqueue(jobs, tmp_path / "pids")
-    working = asyncio.create_task(
-        run_until_empty(jobs, emq.tasks(hang), options=emq.WorkerOptions(lease_ms=3_000))
-    )
+    working = asyncio.create_task(run_until_empty(jobs, emq.tasks(hang)))
     pids = await reported_pids(tmp_path / "pids")
 
     await handle.cancel()
@@ -104,12 +103,12 @@ async def test_child_ignores_sigterm_and_is_replaced_without_failing_a_job_if_it
 
 async def test_killing_the_worker_leaves_no_process(jobs: emq.Queue, valkey_url: str, tmp_path: Path) -> None:
     await hang.enqueue(jobs, tmp_path / "pids")
-    command = ["-m", "emq", "work", f"{process_tasks.__name__}:hang", jobs.name, "--url", valkey_url]
-    with subprocess.Popen([sys.executable, *command], cwd=ROOT) as worker:
-        try:
-            pids = await reported_pids(tmp_path / "pids")
-        finally:
-            worker.kill()
+    words = ["emq", "work", f"{process_tasks.__name__}:hang", jobs.name, "--url", valkey_url]
+    worker = Program.start("worker", words, dict(os.environ), ROOT, tmp_path / "log")
+    try:
+        pids = await reported_pids(tmp_path / "pids")
+    finally:
+        worker.kill()
 
     await until(lambda: not any(map(alive, pids)))
 

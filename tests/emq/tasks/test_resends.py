@@ -15,18 +15,7 @@ from emq.scripts import script
 from emq.testing import run_until_empty
 from tests.emq.core.makers import load_scripts
 from tests.support.proxy import FaultProxy
-from tests.support.waiting import until
-
-
-@contextlib.asynccontextmanager
-async def working(queue, handler, **options):
-    worker = emq.Worker(queue, handler, options=emq.WorkerOptions(**options))
-    run = asyncio.create_task(worker.run())
-    try:
-        yield worker
-    finally:
-        worker.stop()
-        await run
+from tests.support.waiting import running, until
 
 
 @pytest.mark.core
@@ -49,7 +38,8 @@ async def test_a_single_attempt_runs_once_if_it_ends_before_the_resend(
         await charge.queue.acall(lambda queue: queue.counts())
         proxy.mute()
         queue = jobs.conn.queue(jobs.name, remember_ms=remember_ms)
-        async with working(queue, emq.tasks(charge), max_attempts=workers) as worker:
+        options = emq.WorkerOptions(max_attempts=workers)
+        async with running(emq.Worker(queue, emq.tasks(charge), options=options)) as worker:
             send = charge.aenqueue() if method == "aenqueue" else asyncio.to_thread(charge.enqueue)
             sending = asyncio.create_task(send)
             await until(lambda: worker.stats.completed == 1)
@@ -118,6 +108,7 @@ SENDS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", SENDS)
 async def test_a_refused_resend_leaves_the_outcome_uncertain(jobs, monkeypatch, way):
     send_alike, sends = outgoing._send_alike, []
@@ -137,6 +128,7 @@ async def test_a_refused_resend_leaves_the_outcome_uncertain(jobs, monkeypatch, 
     assert (await jobs.counts()).pending == 1 + (way == "batch")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", SENDS)
 @pytest.mark.parametrize("year", [1969, 2001])
 async def test_a_time_in_the_past_is_due_at_once_however_the_call_is_sent(jobs, way, year):

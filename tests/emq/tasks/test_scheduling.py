@@ -145,6 +145,7 @@ async def test_a_limit_holds_across_workers_from_the_first_claim(jobs):
     async def call_partner(job: emq.HeldJob) -> None:
         active.add(job.id)
         counts.append(len(active))
+        await until(lambda: len(counts) >= 2)
         await asyncio.sleep(0.005)
         active.remove(job.id)
 
@@ -195,6 +196,7 @@ async def test_operators_see_the_age_and_the_task_of_a_lane_that_is_at_its_limit
     assert (await jobs.admin.ages()).in_lanes is None
 
 
+@pytest.mark.slow
 async def test_a_worker_on_a_full_server_drains_it_and_declares_later(own_real_server, monkeypatch, caplog):
     monkeypatch.setattr(declarer, "SYNC_INTERVAL_S", 0.01)
     async with emq.connect(own_real_server.url) as conn:
@@ -210,6 +212,7 @@ async def test_a_worker_on_a_full_server_drains_it_and_declares_later(own_real_s
             await until(lambda: records(caplog, "emq.declarations.registered"))
 
 
+@pytest.mark.slow
 async def test_a_worker_that_cannot_reach_the_server_to_declare_still_stops(own_real_server, caplog):
     async with emq.connect(own_real_server.url) as conn:
         jobs = conn.queue("down")
