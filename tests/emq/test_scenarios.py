@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import ast
+import re
 from pathlib import Path
 
 from tests.emq.scenarios import SCENARIOS, STRICTER
@@ -12,10 +12,9 @@ def existing_tests() -> set[str]:
     """Return every test in the subfolders, in the notation of the tables."""
     here = Path(__file__).parent
     return {
-        f"{path.parent.name}/{path.stem.removeprefix('test_')}: {node.name.removeprefix('test_').replace('_', ' ')}"
+        f"{path.parent.name}/{path.stem.removeprefix('test_')}: {name.replace('_', ' ')}"
         for path in here.glob("*/test_*.py")
-        for node in ast.parse(path.read_text("utf-8")).body
-        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef) and node.name.startswith("test_")
+        for name in re.findall(r"\n(?:async )?def test_(\w+)", path.read_text("utf-8"))
     }
 
 

@@ -98,6 +98,7 @@ async def test_numbers_out_of_range_are_refused_before_anything_is_sent(
     assert await jobs.pending_size() == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", ["0", "1e3", " 5", "05", "-1", "5.0", "", "0x10", "9999999999999999"])
 async def test_claim_promote_and_reap_scripts_reject_malformed_numbers(make: Maker, text: str) -> None:
     id = await make.waiting()

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import random
 
+import pytest
+
 import emq
 from tests.emq.lanes.consistency import find_inconsistencies, groups
 
 
+@pytest.mark.slow
 async def test_each_source_stays_within_the_limit_and_serves_every_job_in_order(jobs: emq.Queue) -> None:
     rng, sources = random.Random(1), [None, *groups(3)]
     waiting = {source: emq.mint_many("JOB", 8) for source in sources}

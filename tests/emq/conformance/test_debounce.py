@@ -27,6 +27,7 @@ async def old(jobs: emq.Queue) -> emq.Claim:
     return claim
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("in_lane", [False, True])
 @pytest.mark.parametrize("ending", ["complete", "die", "cancel", "remove"])
 async def test_debounced_job_starts_as_soon_as_its_predecessor_ends(

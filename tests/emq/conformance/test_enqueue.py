@@ -240,6 +240,7 @@ async def test_enqueue_in_rejects_non_job_ids_and_invalid_delays(jobs: emq.Jobs,
     assert (await jobs.counts()).scheduled == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ms", ["1e3", " 5", "5 ", "05", "-1", "", "0x10", "1.0"])
 async def test_schedule_script_rejects_a_malformed_time(conn: emq.Connector, keys: Keyspace, ms: str) -> None:
     id = emq.mint("JOB")

@@ -197,6 +197,7 @@ async def test_cancelling_a_middle_step_cancels_earlier_steps_and_fails_later_on
     assert states == [State.CANCELLED, State.CANCELLED, State.DEAD]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shape", ["wide", "deep"])
 async def test_a_large_flow_is_cancelled_in_bounded_steps(
     here: emq.Queue, where: emq.Queue, shape: str

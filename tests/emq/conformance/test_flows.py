@@ -287,6 +287,7 @@ async def test_children_of_a_removed_parent_still_run(here: emq.Queue) -> None:
     assert not [key for key in await keys_of(here.conn, here.name) if key.startswith(f"job:{flow.job[0]}")]
 
 
+@pytest.mark.slow
 async def test_a_large_flow_waits_for_every_child(here: emq.Queue) -> None:
     flow = emq.Flow(job("p"), [job() for _ in range(450)])
 
@@ -363,6 +364,7 @@ async def test_child_completion_interrupted_by_an_acl_error_counts_once(
             assert await process_all(where, here) == {parent[0]: 1}, (without, across, group)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("crosses_queues", [False, True])
 @pytest.mark.parametrize("error", ["boom", "it was cancelled"])
 @pytest.mark.parametrize(

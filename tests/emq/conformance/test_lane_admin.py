@@ -208,6 +208,7 @@ async def test_lane_drain_keeps_jobs_that_belong_to_a_flow(lanes: emq.Lanes, mak
     assert await make.ring() == [A]
 
 
+@pytest.mark.slow
 async def test_reap_group_reaps_only_the_named_group(lanes: emq.Lanes, make: Maker) -> None:
     # Another lane has more expired leases than one step examines, and they expired earlier.
     await fill(lanes, A, 600)

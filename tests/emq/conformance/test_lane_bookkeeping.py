@@ -57,6 +57,7 @@ async def test_settling_returns_a_lane_with_work_to_the_ring_and_wakes_a_worker(
     assert await make.wakes() == 1
 
 
+@pytest.mark.slow
 @settles
 @pytest.mark.parametrize("why", ["paused", "empty", "full", "there already"])
 async def test_settling_does_not_add_an_unservable_lane_to_the_ring(
@@ -166,6 +167,7 @@ async def test_promoting_into_a_full_lane_does_not_add_it_to_the_ring(jobs: emq.
     assert await make.ring() == []
 
 
+@pytest.mark.slow
 async def test_wake_tokens_of_lanes_are_bounded(jobs: emq.Jobs, make: Maker) -> None:
     for _ in range(80):
         claim = await make.lane_active(GROUP)

@@ -184,6 +184,7 @@ async def test_lane_claim_drops_and_counts_ids_without_a_row(
     assert await make.conn.command("EXISTS", make.keys.job(ghosts[0])) == 0
 
 
+@pytest.mark.slow
 async def test_one_claim_clears_thousands_of_empty_lanes_from_the_ring(lanes: emq.Lanes, make: Maker) -> None:
     # More lanes than one script call examines.
     groups = [emq.group("PLR", number) for number in range(2_500)]
@@ -212,6 +213,7 @@ async def test_corrupt_lane_does_not_affect_the_other_lanes(lanes: emq.Lanes, ma
     assert [claim.id for claim in await lanes.claim_batch(5)] == of_b
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("broken", ["active", "ring", "paused", "glimit", "gactive", "gweight", "turn"])
 async def test_a_key_of_the_wrong_type_is_refused_before_a_job_is_taken(
     lanes: emq.Lanes, make: Maker, broken: str
@@ -229,6 +231,7 @@ async def test_a_key_of_the_wrong_type_is_refused_before_a_job_is_taken(
     assert await lanes.depth(A) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", ["0", "1e3", " 5", "05", "-1", "5.0", "", "0x10", "9999999999999999"])
 async def test_lane_scripts_reject_malformed_arguments(lanes: emq.Lanes, make: Maker, text: str) -> None:
     (id,) = await fill(lanes, A, 1)

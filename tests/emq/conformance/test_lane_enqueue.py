@@ -88,6 +88,7 @@ async def test_lane_enqueue_many_rejects_an_empty_burst_and_an_unencodable_paylo
     assert as_strings(await lanes.enqueue_many(burst)) == ["enqueued", "refused:payload"]  # type: ignore[arg-type]
 
 
+@pytest.mark.slow
 async def test_a_burst_of_thousands_over_hundreds_of_lanes_keeps_its_order(lanes: emq.Lanes) -> None:
     groups = [emq.group("PLR", number) for number in range(300)]
     many = [(groups[at % 300], id, b"x") for at, id in enumerate(ids(3_000))]

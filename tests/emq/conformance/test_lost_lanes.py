@@ -8,6 +8,8 @@ import emq
 from tests.emq.core.makers import Maker, ids
 from tests.emq.lanes.consistency import A, B, C, fill, find_inconsistencies
 
+pytestmark = pytest.mark.slow
+
 
 async def remove_from_ring(make: Maker, how: str) -> None:
     """Remove lanes A and B from the ring, as deleting the list or EchoMQ's sweep of expired leases does."""

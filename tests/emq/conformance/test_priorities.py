@@ -21,7 +21,10 @@ async def claim(jobs: emq.Queue, size: int, max_bytes: int | None = None) -> lis
     return [each.id for each in claims]
 
 
-@pytest.mark.parametrize(("size", "max_bytes"), [(1, None), (7, None), (7, 3), (200, None)])
+@pytest.mark.parametrize(
+    ("size", "max_bytes"),
+    [(7, None), *(pytest.param(*case, marks=pytest.mark.slow) for case in [(1, None), (7, 3), (200, None)])],
+)
 async def test_jobs_are_claimed_by_priority_and_then_in_order(
     jobs: emq.Queue, size: int, max_bytes: int | None
 ) -> None:

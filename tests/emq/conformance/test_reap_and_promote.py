@@ -8,6 +8,7 @@ import pytest
 
 import emq
 from tests.emq.core.makers import Maker, ids
+from tests.support.waiting import until
 
 
 async def test_reap_requeues_an_expired_lease_counts_it_and_wakes_a_worker(
@@ -40,12 +41,12 @@ async def test_reap_counts_every_expired_lease(jobs: emq.Jobs, make: Maker) -> N
 async def test_lease_expires_by_the_server_clock(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.active(lease_ms=1)
 
-    while await jobs.reap() == 0:
-        await asyncio.sleep(0.001)
+    await until(jobs.reap)
 
     assert await make.members(make.keys.pending) == [claim.id]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("limit", "moved"), [(1, 1), (7, 7), (700, 700), (5_000, 1_100)])
 async def test_reap_respects_its_limit(jobs: emq.Jobs, make: Maker, limit: int, moved: int) -> None:
     many = ids(1_100)
@@ -72,6 +73,7 @@ async def test_scheduled_jobs_are_promoted_when_due_and_not_before(jobs: emq.Job
     assert await jobs.promote() == 0
 
 
+@pytest.mark.slow
 async def test_thousands_of_jobs_are_promoted_in_chunks(jobs: emq.Jobs, make: Maker) -> None:
     many = ids(1_100)
     for id in many[:3]:

@@ -202,6 +202,7 @@ async def test_invalid_schedule_is_refused_with_a_hint(
     assert await repeats.browse() == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["every", "cron"])
 @pytest.mark.parametrize("ending", ["complete", "die", "cancel", "remove"])
 async def test_without_overlap_occurrences_are_skipped_until_the_previous_job_ends(

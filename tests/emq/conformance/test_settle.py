@@ -137,6 +137,7 @@ async def test_retry_truncates_and_sanitizes_the_error_text(jobs: emq.Jobs, make
     assert kept == b"?" + b"x" * 1_999
 
 
+@pytest.mark.slow
 @sends_nothing
 @pytest.mark.parametrize(
     ("delay_ms", "max_attempts"), [(-1, 5), (1.5, 5), (True, 5), (5, 0), (5, -1), (10**15, 5)]
@@ -152,6 +153,7 @@ async def test_retry_rejects_out_of_range_numbers(
     assert (await jobs.counts()).active == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", ["1e3", " 5", "05", "-1", "", "0x10"])
 async def test_retry_script_rejects_malformed_numbers(make: Maker, text: str) -> None:
     claim = await make.active()

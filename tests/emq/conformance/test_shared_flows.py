@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
-
 import pytest
 
 import emq
@@ -12,7 +10,7 @@ from emq.queue.views import State
 from tests.emq.conformance.steps import claimed, die
 from tests.emq.flows import EchoMQ, job, process_all
 from tests.emq.lanes.consistency import METRICS, keys_of
-from tests.support.waiting import running
+from tests.support.waiting import running, until
 
 
 async def never_called(held: emq.HeldJob) -> None:
@@ -92,6 +90,7 @@ async def test_a_child_completed_by_echomq_does_not_revive_a_deleted_parent(
     assert await here.admin.state(parent) is (State.CANCELLED if how == "cancel" else State.ABSENT)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("by", ["recount", "worker"])
 async def test_parents_finished_by_echomq_are_no_longer_counted(
     here: emq.Queue, echomq: EchoMQ, by: str
@@ -105,9 +104,8 @@ async def test_parents_finished_by_echomq_are_no_longer_counted(
     if by == "recount":
         assert await here.lanes.recount() == 60
     else:
-        async with asyncio.timeout(30), running(emq.Worker(here, never_called)):
-            while (await here.counts()).parents:
-                await asyncio.sleep(0.01)
+        async with running(emq.Worker(here, never_called)):
+            await until(here.counts, holds=lambda counts: counts.parents == 0, within_s=30)
 
     assert (await here.counts()).parents == 0
     assert set(await keys_of(here.conn, here.name)) <= {*METRICS, "wake:emq"}

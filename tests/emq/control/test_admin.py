@@ -83,6 +83,7 @@ async def test_counts_covers_every_state_and_lane_in_one_round_trip(
     assert deliveries.call_count == 1
 
 
+@pytest.mark.slow
 async def test_counts_covers_more_lanes_than_fit_in_one_step(admin: Admin, lanes: emq.Lanes) -> None:
     await lanes.enqueue_many([(emq.group("PLR", at), id, b"") for at, id in enumerate(ids(1_203))])
 
@@ -223,6 +224,7 @@ async def test_obliterate_deletes_every_key_of_the_queue_and_no_others(
     assert await make.waiting()
 
 
+@pytest.mark.slow
 async def test_obliterate_resumes_after_using_up_its_budget(admin: Admin, lanes: emq.Lanes) -> None:
     await lanes.enqueue_many([(A, id, b"") for id in ids(3_000)])
     await admin.pause()
@@ -237,6 +239,7 @@ async def test_obliterate_resumes_after_using_up_its_budget(admin: Admin, lanes:
         await admin.obliterate()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", ["1e3", " 5", "-1", "", "0x10", "1.0"])
 async def test_admin_scripts_reject_malformed_numbers(make: Maker, text: str) -> None:
     id, k = await make.waiting(), make.keys

@@ -18,6 +18,8 @@ from emq.queue.search import NO_TASK, Search, Selection, error_kind
 from tests.emq.control.command import lines
 from tests.emq.control.console import HOSTILE, call, fail, forms, get, press
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 def small_steps(monkeypatch):

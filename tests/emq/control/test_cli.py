@@ -54,6 +54,7 @@ async def test_stats_reports_counts_ages_and_a_pause(emq_: Run, made: Maker, que
     assert "in_lanes" in shown
 
 
+@pytest.mark.slow
 async def test_stats_notes_problems_that_need_attention(emq_: Run, made: Maker, queue: str) -> None:
     # No worker is running, so jobs become overdue and leases expire.
     assert lines(await emq_("stats", "--json"))[0]["notes"] == []
@@ -390,6 +391,7 @@ async def test_requeue_and_remove_print_one_json_object_per_job(emq_: Run, made:
     ]
 
 
+@pytest.mark.slow
 async def test_queue_and_lane_commands_print_one_json_object(emq_: Run, made: Maker, queue: str) -> None:
     dead = (await made.dead()).id
     await made.conn.command("HSET", made.keys.job(dead), "dead_at", 1_000)
@@ -529,14 +531,10 @@ def test_version_prints_the_package_and_protocol_versions() -> None:
     assert run_here(("--version",), "", 0).stdout == f"emq {emq.__version__}, wire protocol echomq:3.0.0\n"
 
 
-@pytest.mark.slow
 def test_invalid_queue_name_is_refused(valkey_url: str) -> None:
-    done = subprocess.run(
-        [sys.executable, "-c", "from emq.cli.main import main; main()", "stats", "no such queue", "--url", valkey_url],
-        capture_output=True, text=True, timeout=200, check=False,
-    )  # fmt: skip
+    done = run_here(("stats", "no such queue", "--url", valkey_url), "", 1)
 
-    assert (done.returncode, done.stdout) == (1, "")
+    assert done.stdout == ""
     assert "not a valid queue name" in done.stderr
 
 
@@ -554,6 +552,7 @@ def test_help_lists_the_commands_and_shell_completion() -> None:
         assert verb in help
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", [(), ("stats",), ("native", "load")])
 def test_h_is_short_for_help(command: tuple[str, ...]) -> None:
     assert run_here((*command, "-h"), "", 0).stdout == run_here((*command, "--help"), "", 0).stdout != ""

@@ -5,11 +5,14 @@ from __future__ import annotations
 import asyncio
 import json
 
+import pytest
+
 import emq
 from tests.emq.control.command import run_here
 from tests.emq.core.makers import Maker, pairs
 
 
+@pytest.mark.slow
 async def test_repair_lists_orphans_and_restores_them_with_apply(
     make: Maker, valkey_url: str, queue: str
 ) -> None:

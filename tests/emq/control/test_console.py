@@ -164,6 +164,7 @@ async def test_console_returns_503_when_the_server_is_unavailable() -> None:
         assert (page.status, "unavailable" in page.body) == (503, True)
 
 
+@pytest.mark.slow
 async def test_first_page_warns_when_no_worker_is_running(make: Maker, queue: str) -> None:
     minted_a_minute_ago = emq.ids.Minter(clock=lambda: emq.ids.unix_ms() - 60_000).mint("JOB")
     await make.conn.queue(queue).enqueue(minted_a_minute_ago, b"")

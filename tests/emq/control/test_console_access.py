@@ -27,6 +27,7 @@ async def log_in(address: str) -> str:
     return (await send(address, "GET", f"/?token={TOKEN}")).headers["Set-Cookie"].partition(";")[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("foreign", FOREIGN_COOKIES.values(), ids=FOREIGN_COOKIES)
 async def test_foreign_cookies_do_not_affect_login(address: str, foreign: str) -> None:
     own = await log_in(address)

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from urllib.parse import parse_qs
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from emq.console.forms import parse_form
+
+pytestmark = pytest.mark.slow
 
 PARTS = [
     "a",

@@ -17,6 +17,8 @@ from tests.emq.control.command import lines, run_here
 from tests.emq.control.console import HOSTILE, ask, call, fail, forms, get, press, scrape, words
 from tests.emq.journals import add_last_run, add_runs, add_worker, runs_of
 
+pytestmark = pytest.mark.slow
+
 TOKEN = "sixteen-characters"
 
 
@@ -103,7 +105,6 @@ async def test_a_reclaimed_job_shows_its_current_worker(emq_, jobs, make, site):
         assert re.findall(r"min ago (?:Worker )?(\w+):7", words(await get(site, path, id=id))) == ["new"]
 
 
-@pytest.mark.slow
 async def test_a_worker_is_found_although_its_queue_has_had_no_job(own_real_server):
     async with emq.connect(own_real_server.url) as conn:
         await add_worker(conn.queue("unused"))

@@ -50,6 +50,7 @@ async def test_job_methods_raise_gone_for_a_finished_job_and_create_no_row(admin
     assert await keys_of(make.conn, make.jobs.name) == ["metrics:completed"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("place", ["pending", "lane", "lane active", "active", "scheduled", "dead", "reaped"])
 async def test_remove_deletes_a_job_in_any_state_and_keeps_the_queue_consistent(
     admin: Admin, make: Maker, lanes: emq.Lanes, place: str

@@ -17,6 +17,8 @@ from tests.emq.control.command import lines, run_here
 from tests.emq.control.console import HOSTILE, get, press
 from tests.emq.core.makers import Maker, pairs
 
+pytestmark = pytest.mark.slow
+
 
 async def console_pages(jobs: emq.Queue, tab: str, label: str = "Next", **query: str) -> str:
     """Return a page joined with all that its link ``label`` leads to."""
@@ -34,7 +36,6 @@ async def command_pages(url: str, *words: str) -> list[dict[str, Any]]:
     return lines(done) + (await command_pages(url, *words, *hint.groups()) if hint else [])
 
 
-@pytest.mark.slow
 async def test_all_repeats_are_listed(jobs: emq.Queue, valkey_url: str) -> None:
     names = [f"report-{n:04}" for n in range(1_050)]
     for name in names:

@@ -84,6 +84,7 @@ async def test_resending_a_flow_delivers_a_result_that_its_parent_missed(jobs: e
     assert (await jobs.flows.children(parent)).results == {child: b"result"}
 
 
+@pytest.mark.slow
 async def test_repair_does_not_modify_a_healthy_queue_in_use(valkey_url: str, queue: str) -> None:
     async with emq.connect(valkey_url) as conn:
         workload = Workload(conn, queue, f"{queue}.other")

@@ -12,11 +12,10 @@ from urllib.request import urlopen
 
 import pytest
 import typer
-from typer.main import get_command
 
 import emq
 from emq.cli import work as command
-from emq.cli.main import app
+from emq.cli.main import _command, app
 from emq.cli.runner.config import Config
 from emq.cli.runner.loading import LoadError, load_handler, load_options
 from emq.testing import held_job
@@ -181,7 +180,7 @@ async def test_a_job_that_outlasts_the_grace_period_is_released(work: Work, jobs
 @pytest.mark.parametrize("handler", ["letters:hang", "letters:block"])
 async def test_a_second_signal_exits_at_once(work: Work, jobs: emq.Jobs, handler: str) -> None:
     await jobs.enqueue_many(pairs(1))
-    running = await work.start(handler)
+    running = await work.start(handler, "--grace", "600")
     assert await running.line() == "begun"
 
     running.process.send_signal(signal.SIGINT)
@@ -254,7 +253,7 @@ def parsed(*arguments: str) -> Config:
     configs: list[Config] = []
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(command, "run_process", configs.append)
-        get_command(app)(["work", "letters:send", *arguments], standalone_mode=False)
+        _command(app)(["work", "letters:send", *arguments], standalone_mode=False)
     return configs[0]
 
 

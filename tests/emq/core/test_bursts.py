@@ -129,6 +129,7 @@ async def test_exchange_respects_the_limit_on_unanswered_commands(valkey_url: st
     assert max(watched.ahead) == min(unanswered, 20)
 
 
+@pytest.mark.slow
 async def test_batch_methods_limit_their_unanswered_script_calls(
     valkey_url: str, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -159,6 +160,7 @@ async def test_batch_methods_limit_their_unanswered_script_calls(
     assert [expected for expected, limit in exchanges if limit == 1] == [-(-3_000 // EXTEND_SLICE)]
 
 
+@pytest.mark.slow
 async def test_burst_with_one_large_and_many_small_payloads_arrives_intact(
     valkey_url: str, queue: str
 ) -> None:

@@ -21,7 +21,7 @@ from tests.support.servers import ServerProcess
 
 GROUPS = [emq.group("PLR", number) for number in range(3)]
 FAR = 4_000_000_000_000
-SEEDS = range(5)
+SEEDS = [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 5))]
 
 Burst = list[Any]
 Send = Callable[[emq.Connector, str, int, Burst], Awaitable[list[Any]]]

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import re
 
-import pytest
-
 from emq.keys import Keyspace
 from emq.queue import batches, core, lanes
 from emq.scripts import folder
@@ -37,9 +35,7 @@ def test_every_keyspace_key_is_documented() -> None:
     } <= FIRST_COLUMN
 
 
-@pytest.mark.parametrize("verb", VERBS)
-def test_every_key_in_a_script_header_is_documented(verb: str) -> None:
-    head = header(verb)
+def test_every_key_in_a_script_header_is_documented() -> None:
 
     named_otherwise = {
         "workers",
@@ -56,7 +52,8 @@ def test_every_key_in_a_script_header_is_documented(verb: str) -> None:
         "source",
         "g:<source>:pending",
     }
-    assert (head.built | set(head.keys.values())) - named_otherwise <= FIRST_COLUMN
+    for head in map(header, VERBS):
+        assert (head.built | set(head.keys.values())) - named_otherwise <= FIRST_COLUMN, head.title
     assert {"emq:receipts:{q}", "emq:receipts:{q}:followers"} <= FIRST_COLUMN
 
 
@@ -64,9 +61,8 @@ def test_every_job_row_field_is_documented() -> None:
     assert {"state", "attempts", "payload", "group", "last_error", "stalled"} <= FIRST_COLUMN
 
 
-@pytest.mark.parametrize("verb", VERBS)
-def test_every_error_code_of_a_script_is_documented(verb: str) -> None:
-    codes = {reply for reply in header(verb).replies if reply.startswith("EMQ")}
+def test_every_error_code_of_a_script_is_documented() -> None:
+    codes = {reply for verb in VERBS for reply in header(verb).replies if reply.startswith("EMQ")}
 
     assert codes <= set(re.findall(r"`(EMQ[A-Z]+)`", MACHINE))
 

@@ -47,6 +47,7 @@ def test_is_valid_checks_the_namespace_if_one_is_given() -> None:
     assert not is_valid("USR0KHTOWnGLuC", "JOB")
 
 
+@pytest.mark.slow
 @given(namespaces, snowflakes)
 def test_encoding_and_parsing_round_trip(namespace: str, snowflake: int) -> None:
     id = encode(namespace, snowflake)
@@ -58,6 +59,7 @@ def test_encoding_and_parsing_round_trip(namespace: str, snowflake: int) -> None
     assert (parts.unix_ms - 1_704_067_200_000) << 22 | parts.node << 12 | parts.seq == snowflake
 
 
+@pytest.mark.slow
 @given(namespaces, snowflakes, snowflakes)
 def test_ids_sort_in_numeric_order(namespace: str, one: int, other: int) -> None:
     ids = encode(namespace, one).encode(), encode(namespace, other).encode()
@@ -65,6 +67,7 @@ def test_ids_sort_in_numeric_order(namespace: str, one: int, other: int) -> None
     assert (ids[0] < ids[1]) == (one < other)
 
 
+@pytest.mark.slow
 @given(st.text(max_size=20))
 def test_parse_accepts_exactly_the_valid_ids(text: str) -> None:
     if is_valid(text):

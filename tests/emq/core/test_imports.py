@@ -19,10 +19,9 @@ def run(program: str) -> str:
     ).stdout.strip()
 
 
-@pytest.mark.parametrize("name", sorted(emq.__all__))
-def test_every_public_name_is_importable_and_listed_by_dir(name: str) -> None:
-    assert getattr(emq, name) is not None
-    assert name in dir(emq)
+def test_every_public_name_is_importable_and_listed_by_dir() -> None:
+    assert [name for name in emq.__all__ if getattr(emq, name) is None] == []
+    assert set(emq.__all__) <= set(dir(emq))
 
 
 @pytest.mark.slow

@@ -27,6 +27,7 @@ class Clock:
         return EPOCH_MS + (self.readings.pop(0) if len(self.readings) > 1 else self.readings[0])
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(-5, 2**41 - 2), min_size=1, max_size=60), st.integers(0, 1023))
 def test_ids_increase_strictly_for_any_clock_readings(readings: list[int], node: int) -> None:
     minter = Minter(node, Clock(*readings))
@@ -37,6 +38,7 @@ def test_ids_increase_strictly_for_any_clock_readings(readings: list[int], node:
     assert {emq.parse(id).node for id in minted} == {node}
 
 
+@pytest.mark.slow
 @settings(deadline=None, max_examples=40)  # thousands of ids each
 @given(
     st.lists(st.tuples(st.integers(-5, 2**41 - 9), st.integers(1, 9_000)), min_size=1, max_size=3),

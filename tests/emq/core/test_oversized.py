@@ -17,6 +17,8 @@ from tests.support.proxy import FaultProxy
 from tests.support.relay import distant
 from tests.support.topologies import tls_server
 
+pytestmark = pytest.mark.slow
+
 LARGE = b"x" * 1_200_000
 LANE = emq.group("CUS", 1)
 OK, TOO_LARGE = "enqueued", "refused:size"
@@ -83,7 +85,6 @@ def test_an_app_names_the_setting_that_refused_a_call(server, options):
     assert [handle.refused and handle.refused.code for handle in handles] == [None, "size", None]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("round_trip_ms", [2, 13, 60])
 @pytest.mark.parametrize("options", ["", "&max_connections=1"])
 async def test_concurrent_callers_notice_nothing(server, options, round_trip_ms):

@@ -65,9 +65,8 @@ CLASSES = {name: value for name in emq.__all__ if isinstance(value := getattr(em
 CLASSES["EmbeddedServer"] = EmbeddedServer
 
 
-@pytest.mark.parametrize("name", CLASSES)
-def test_every_public_class_defines_a_repr(name: str) -> None:
-    assert CLASSES[name].__repr__ is not object.__repr__
+def test_every_public_class_defines_a_repr() -> None:
+    assert [name for name, kind in CLASSES.items() if kind.__repr__ is object.__repr__] == []
 
 
 async def test_job_errors_name_the_job(conn: emq.Connector, queue: str) -> None:

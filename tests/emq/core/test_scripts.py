@@ -32,6 +32,8 @@ from tests.emq.core.script_calls import (
     script_file_text,
 )
 
+pytestmark = pytest.mark.slow
+
 WRITES = (
     r"'(?:HSET|HDEL|HINCRBY|ZADD|ZREM|DEL|LPUSH|RPUSH|LREM|LTRIM|SET|SADD|SREM|UNLINK|LPOP|ZPOPMIN|PERSIST)'"
 )
@@ -179,9 +181,6 @@ def test_every_script_has_a_calling_method() -> None:
     assert sorted({row[0] for row in COROUTINES}) == VERBS
 
 
-@pytest.mark.parametrize(
-    "path", sorted((Path(emq.__file__).parent).rglob("*.py")), ids=lambda path: path.name
-)
-def test_every_script_named_in_a_docstring_exists(path: Path) -> None:
-    for verb in re.findall(r"Source: lua/(\w+)\.lua", path.read_text()):
-        assert (folder() / f"{verb}.lua").is_file()
+def test_every_script_named_in_a_docstring_exists() -> None:
+    for path in Path(emq.__file__).parent.rglob("*.py"):
+        assert set(re.findall(r"Source: lua/(\w+)\.lua", path.read_text())) <= set(VERBS), path

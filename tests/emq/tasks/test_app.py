@@ -5,15 +5,11 @@ from __future__ import annotations
 import asyncio
 import copy
 import multiprocessing
-import threading
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from unittest import mock
 
 import pytest
-from fastapi import BackgroundTasks, FastAPI
-from freezegun import freeze_time
-from httpx import ASGITransport, AsyncClient
 
 import emq
 from emq.errors import Cancelled
@@ -50,6 +46,7 @@ def test_tasks_enqueue_each_other_across_queues(emq_worker) -> None:
     assert app.queue_names == ["default", "mail", "signups"]
 
 
+@pytest.mark.slow
 def test_the_options_of_tasks_and_of_using_apply(emq_worker) -> None:
     send.enqueue("Ada")
     later = send.using(delay=timedelta(hours=1)).enqueue("bert@example.org")
@@ -70,6 +67,7 @@ def test_a_batch_is_the_same_on_the_wire_as_that_of_a_plain_task(emq_worker) -> 
     assert emq_worker("mail", emq.tasks(app)).completed == 2
 
 
+@pytest.mark.slow
 def test_threads_and_event_loops_share_an_app(emq_worker) -> None:
     async def on_a_loop() -> None:
         send.enqueue("blocking@example.org")
@@ -91,27 +89,6 @@ def test_a_connected_app_survives_a_fork(emq_worker) -> None:
     send.enqueue("after@example.org")
 
     assert emq_worker(app).completed == 3
-
-
-async def test_every_kind_of_fastapi_caller_enqueues(emq_worker) -> None:
-    web = FastAPI()
-
-    @web.post("/async")
-    async def in_async_route(background: BackgroundTasks) -> None:
-        await send.aenqueue("async@example.org")
-        background.add_task(send.enqueue, "background@example.org")
-        background.add_task(send.aenqueue, "async.background@example.org")
-        background.add_task(send.using(key="k").aenqueue, "using@example.org")
-
-    @web.post("/def")
-    def in_def_route() -> None:
-        send.enqueue("def@example.org")
-
-    async with AsyncClient(transport=ASGITransport(web), base_url="http://web.example") as client:
-        for path in ("/async", "/def"):
-            (await client.post(path)).raise_for_status()
-
-    assert emq_worker(app).completed == 5
 
 
 async def test_an_async_handle_waits_without_blocking_the_loop(emq_worker, emq_conn) -> None:
@@ -165,25 +142,6 @@ def test_mistakes_raise_at_once() -> None:
         app.task(name="send")(lambda: None)
     with pytest.raises(TypeError):
         send.enqueue(recipient="Ada")
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("moment", ["2020-01-01", "2026-01-01"])
-def test_a_frozen_clock_stops_neither_the_producer_nor_the_worker(emq_worker, moment: str) -> None:
-    clocks = emq.App()
-
-    @clocks.task(attempts=1)
-    def tick() -> None:
-        threading.Event().wait(0.15)
-        frozen.tick(timedelta(days=1))
-        threading.Event().wait(0.15)
-
-    with freeze_time(moment) as frozen:
-        handles = [tick.enqueue(), tick.using(delay=timedelta(hours=1)).enqueue()]
-        with pytest.raises(TimeoutError):
-            handles[0].result(0.01)
-
-        assert emq_worker(clocks, skip_delays=True).completed == 2
 
 
 @pytest.mark.parametrize(

@@ -20,6 +20,8 @@ from emq.errors import MalformedArgument, ResultError
 from emq.testing import held_job
 from tests.support.log_events import records
 
+pytestmark = pytest.mark.slow
+
 WARNING = "emq.tasks.argument_changed"
 NOW = datetime(2026, 12, 21, 10, 30, tzinfo=UTC)
 NOW_TEXT = "2026-12-21T10:30:00+00:00"

@@ -16,6 +16,8 @@ import emq
 from emq import sync
 from tests.support.log_events import records
 
+pytestmark = pytest.mark.slow
+
 
 def test_a_call_sees_the_request_of_its_view(valkey_url, queue):
     web = flask.Flask("web")

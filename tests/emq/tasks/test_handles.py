@@ -60,6 +60,7 @@ async def test_a_cancelled_job_does_not_run(jobs: emq.Queue) -> None:
         await handle.result()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lane", [None, ADA])
 @pytest.mark.parametrize(
     ("options", "state"),

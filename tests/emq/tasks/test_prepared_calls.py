@@ -46,6 +46,7 @@ def lane_of(task, call) -> str | None:
     return task.queue.admin.job(call.id).get("group", b"").decode() or None
 
 
+@pytest.mark.slow
 def test_a_batch_keeps_the_queue_and_the_options_of_each_call(emq_worker):
     calls = [
         send.prepare("a@example.org"),
@@ -80,6 +81,7 @@ def test_a_batch_keeps_the_queue_and_the_options_of_each_call(emq_worker):
     assert handles[1].result() == datetime(2030, 1, 1, tzinfo=UTC)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ttls", [(None, 3_600), (3_600, None)], ids=str)
 def test_a_batch_throttles_only_the_calls_that_have_a_ttl(emq_worker, ttls):
     senders = [send.using(key=f"ttl {ttl}", ttl=ttl) for ttl in ttls]
@@ -91,6 +93,7 @@ def test_a_batch_throttles_only_the_calls_that_have_a_ttl(emq_worker, ttls):
     assert [handle.duplicate for handle in handles] == [ttl is not None for ttl in ttls]
 
 
+@pytest.mark.slow
 async def test_the_async_forms_return_async_handles(emq_worker):
     (first,), second = await app.aenqueue_many([quote.prepare(1)]), await quote.prepare(2).aenqueue()
 
@@ -128,6 +131,7 @@ def test_each_step_of_a_flow_keeps_its_queue_and_lane_and_the_parent_reads_decod
     assert (mails, [moment.day for moment in quotes], failures) == (["sent to a@example.org"], [1, 2], 1)
 
 
+@pytest.mark.slow
 def test_a_dead_child_fails_its_parent_by_default(emq_worker):
     handle = report.prepare().after(send.prepare("nobody")).enqueue()
     emq_worker(app)
@@ -136,6 +140,7 @@ def test_a_dead_child_fails_its_parent_by_default(emq_worker):
         handle.result()
 
 
+@pytest.mark.slow
 def test_a_chain_runs_in_order_and_an_empty_flow_is_a_plain_job(emq_worker):
     chain, alone = count.prepare().after(count.prepare().after(count.prepare())), count.prepare().after()
     handles = app.enqueue_many([chain, alone])
@@ -145,6 +150,7 @@ def test_a_chain_runs_in_order_and_an_empty_flow_is_a_plain_job(emq_worker):
     assert [handle.result() for handle in handles] == [3, 1]
 
 
+@pytest.mark.slow
 def test_a_long_chain_needs_no_recursion(emq_worker):
     chain = count.prepare()
     for _ in range(1_100):
@@ -234,6 +240,7 @@ def test_a_def_task_can_be_called_directly_with_a_test_job():
     assert (total(job), total(job=job), job.records.progressed) == (4, 4, ["adding"] * 2)
 
 
+@pytest.mark.slow
 def test_the_parent_of_a_flow_that_lists_no_tasks_gets_every_result(emq_worker):
     parent = count.job()
     count.queue.flows.enqueue(emq.Flow(parent, [count.job(), count.job()]))

@@ -43,6 +43,7 @@ async def run_workers(jobs: emq.Queue, handler, options=None, skip_delays=False)
     return await _run_workers(jobs, lambda: emq.Worker(jobs, handler, options=options), skip_delays)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("payload", [post.payload("first"), new_send.payload("first", "Bert")])
 async def test_job_waits_uncharged_at_the_head_of_its_lane(make: Maker, payload: str) -> None:
     sent.clear()
@@ -94,6 +95,7 @@ async def test_without_a_wait_each_claim_is_a_failed_attempt(make: Maker) -> Non
     assert (stats.retried, stats.dead, stats.delayed) == (1, 1, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("payload", [post.payload("Ada"), new_send.payload("Ada", "Bert")])
 async def test_run_until_empty_fails_a_job_that_its_worker_cannot_run(
     make: Maker, monkeypatch: pytest.MonkeyPatch, payload: str
@@ -111,6 +113,7 @@ async def test_run_until_empty_fails_a_job_that_its_worker_cannot_run(
     assert (await run_workers(make.jobs, OLD)).delayed == 1  # later workers wait as usual
 
 
+@pytest.mark.slow
 def test_emq_worker_fixture_fails_a_job_with_an_unknown_task(emq_worker, emq_server: str) -> None:
     with emq.sync.Producer(emq_server) as producer:
         post.enqueue(producer.queue("mail"), "Ada")

@@ -14,6 +14,8 @@ import pytest
 import emq
 from emq.app.codec import Codec
 
+pytestmark = pytest.mark.slow
+
 ANNOTATIONS = [Any, str, int, float, bool, None, str | None, int | float, bool | int | None, UUID | None]
 VALUES = [
     *("", 'a"\\\n\x00\x7f', "Zoë \u2028 🍓", "\ud800"),

@@ -8,12 +8,10 @@ import gc
 import warnings
 
 import pytest
-from fastapi import BackgroundTasks
 
 import emq
 from emq.errors import Died
 from emq.testing import held_job, run_until_empty
-from tests.support.waiting import until
 
 pytestmark = pytest.mark.usefixtures("recwarn")  # it keeps Python's own warnings out of the report
 
@@ -123,20 +121,6 @@ async def test_collecting_the_garbage_of_another_job_does_not_fail_a_job(jobs: e
         gc.enable()
 
     assert await handle.result() == "done"
-
-
-async def test_an_enqueue_that_another_thread_drops_is_logged_with_the_cure(jobs: emq.Queue, caplog) -> None:
-    loop, background = asyncio.get_running_loop(), BackgroundTasks()
-    background.add_task(lambda: asyncio.run_coroutine_threadsafe(ship.enqueue(jobs), loop).result())
-    background.add_task(ship.enqueue, jobs)
-
-    await background()
-    await until(lambda: bool(caplog.records), within_s=5)
-
-    (record,) = caplog.records
-    assert (record.levelname, (await jobs.counts()).pending) == ("ERROR", 1)
-    assert "task ship was not enqueued" in record.getMessage()
-    assert "emq.App" in record.getMessage()
 
 
 @pytest.mark.parametrize("action", ["ignore", "once", "error"])

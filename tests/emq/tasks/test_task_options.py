@@ -18,6 +18,8 @@ from emq.app.options import TaskOptions
 from tests.emq.tasks.option_cases import AppCase, Case, DjangoCase
 from tests.emq.tasks.option_tasks import FOLDER_VARIABLE, coroutine, plain
 
+pytestmark = pytest.mark.slow
+
 KINDS = {
     "def": partial(AppCase, function=plain),
     "async def": partial(AppCase, function=coroutine),
@@ -190,11 +192,7 @@ async def run_periodic(case: Case, **options) -> datetime:
 
 @pytest.mark.parametrize(
     ("kind", "way"),
-    [
-        pytest.param(kind, way, marks=[] if way == "single" and kind != "process" else pytest.mark.slow)
-        for kind in KINDS
-        for way in (DJANGO_WAYS if "django" in kind else WAYS)
-    ],
+    [(kind, way) for kind in KINDS for way in (DJANGO_WAYS if "django" in kind else WAYS)],
 )
 @pytest.mark.parametrize("option", EFFECTS)
 async def test_an_option_has_its_effect_or_is_refused(option, kind, way, jobs, tmp_path, monkeypatch):

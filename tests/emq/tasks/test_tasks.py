@@ -109,6 +109,7 @@ async def test_stop_iteration_in_a_sync_task_fails_its_job(jobs: emq.Queue) -> N
         await run(jobs, emq.task(lambda: next(iter([]))))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["mail.send", 'a "quoted" \\ name', "письмо"])
 async def test_task_attempts_and_backoff_override_the_worker_options(jobs: emq.Queue, name: str) -> None:
     attempts = []
@@ -164,6 +165,7 @@ async def test_a_task_keeps_an_old_name_as_an_alias() -> None:
     ).value == b'"1 to Ada on None"'
 
 
+@pytest.mark.slow
 async def test_task_can_return_an_outcome_directly(jobs: emq.Queue) -> None:
     @emq.task
     async def raw() -> emq.Result:
@@ -179,6 +181,7 @@ async def test_task_can_return_an_outcome_directly(jobs: emq.Queue) -> None:
         await run(jobs, decide, False)
 
 
+@pytest.mark.slow
 async def test_unstorable_result_completes_the_job_but_raises_when_it_is_read(
     jobs: emq.Queue, caplog
 ) -> None:

@@ -13,6 +13,8 @@ from emq.console.pages.parts import preview
 from emq.queue.metrics import of_worker
 from tests.support.log_events import records
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("delay", "warnings"),

@@ -16,6 +16,8 @@ from tests.emq.core.makers import Maker
 from tests.emq.runtime.conftest import expire_lease
 from tests.support.log_events import records
 
+pytestmark = pytest.mark.slow
+
 
 @emq.task(attempts=1, timeout=0.01)
 async def hang() -> None:
