@@ -89,7 +89,12 @@ async def test_cancel_interrupts_the_running_handler(
     assert (worker.stats.cancelled, worker.stats.lost, worker.stats.completed) == (1, 0, 0)
 
 
-async def test_checkpoint_raises_lease_lost_after_a_cancellation(jobs: emq.Queue) -> None:
+async def test_checkpoint_raises_lease_lost_after_a_cancellation(
+    jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(
+        cancellations, "POLL_INTERVAL_S", NEVER_S
+    )  # the poll would interrupt the handler first
     errors: list[tuple[str, bool]] = []
 
     async def work(job: emq.HeldJob) -> None:

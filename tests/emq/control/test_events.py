@@ -15,11 +15,13 @@ from emq.errors import Closed, MalformedId
 from emq.keys import Keyspace
 from emq.queue.admin import Admin
 from emq.queue.events import Event, Events, decode_event, encode_event
+from emq.worker.running import cancellations
 from tests.emq.core.makers import ids
 from tests.emq.lanes.consistency import A, fill
 from tests.emq.runtime.conftest import enqueued
 from tests.support.proxy import FaultProxy
 from tests.support.servers import ServerProcess
+from tests.support.timers import NEVER_S
 from tests.support.waiting import running, until
 
 
@@ -140,8 +142,9 @@ async def test_stopping_worker_publishes_the_event_of_its_last_job(
 
 
 async def test_no_event_is_published_for_a_job_removed_while_running(
-    conn: emq.Connector, lanes: emq.Lanes, queue: str
+    conn: emq.Connector, lanes: emq.Lanes, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr(cancellations, "POLL_INTERVAL_S", NEVER_S)  # the poll would interrupt the handler
     gone, stays = await fill(lanes, A, 2)
     admin = conn.queue(queue).admin
 
