@@ -7,6 +7,7 @@ import contextlib
 from collections.abc import Awaitable, Callable
 from typing import Any
 
+_TIMEOUT_S = 1.0
 _STOP_SIGNAL_TTL_MS = 30_000
 _HEARTBEAT_TTL_MS = 4_000  # how long the heartbeat key lasts if it is not renewed
 
@@ -48,6 +49,6 @@ class Handover:
 
     async def _try_command(self, *args: str | int) -> object:
         with contextlib.suppress(Exception):
-            async with asyncio.timeout(1):
+            async with asyncio.timeout(_TIMEOUT_S):
                 return await self._command(*args)
         return None

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
-from types import SimpleNamespace
 from unittest import mock
 
 import aiohttp
@@ -23,7 +22,6 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.net.bot_api import AiohttpRequest, describe_error, retry_delay_s
 from codemojex.store.errors import StoreDown
 from tests.outbound.harness import ManualClock
-from tests.support.timers import PATIENT_S
 from tests.support.waiting import until
 
 
@@ -66,9 +64,8 @@ def clock(monkeypatch: pytest.MonkeyPatch) -> ManualClock:
     manual = ManualClock()
     manual.advance(1)  # a poller takes a start time of 0 for none
     monkeypatch.setattr(polling, "time", manual)
-    # A stall of the test process must neither expire a live leader's heartbeat nor time out a handover command.
+    # A stall of the test process must not expire the heartbeat of a live leader.
     monkeypatch.setattr(failover, "_HEARTBEAT_TTL_MS", 120_000)
-    monkeypatch.setattr(failover, "asyncio", SimpleNamespace(timeout=lambda _: asyncio.timeout(PATIENT_S)))
     return manual
 
 

@@ -8,7 +8,7 @@ import pytest
 
 from codemojex.testing.setup import Setup
 from tests.support import compiled
-from tests.support.startup import patient_game, published_profile, short_startup  # fixtures by import
+from tests.support.startup import published_profile, short_startup  # fixtures by import
 
 compiled.share()
 

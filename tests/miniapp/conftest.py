@@ -11,7 +11,7 @@ from codemojex.testing.game import Game
 from codemojex.testing.setup import Setup
 from tests.miniapp.raw import Api
 from tests.support import compiled
-from tests.support.startup import patient_game, published_profile, short_startup  # fixtures by import
+from tests.support.startup import published_profile, short_startup  # fixtures by import
 
 compiled.share()
 

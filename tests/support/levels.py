@@ -16,7 +16,7 @@ LEVELS = {
 
 MARKERS = {
     "core": "checks what the product is for, so it runs in `make test` however long it takes",
-    "slow": "starts processes or takes over about 0.1 s, so `make test` leaves it to `.ci/run`",
+    "slow": "is costly for what it shows, alone or in all its cases, so `make test` leaves it to `.ci/run`",
     "matrix": "needs a server other than Valkey, or PostgreSQL, so `make test` leaves it to `.ci/run`",
     "smoke": "stands in for its whole-system folder in `.ci/run`",
 }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import subprocess
 import sys
 from pathlib import Path
@@ -44,5 +45,6 @@ def children(pid: int) -> list[int]:
         return [child for child, parent in _ps("ppid").items() if int(parent) == pid]
     found: list[int] = []
     for listing in Path(f"/proc/{pid}/task").glob("*/children"):
-        found += [int(child) for child in listing.read_text().split()]
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # that thread has just ended
+            found += [int(child) for child in listing.read_text().split()]
     return found

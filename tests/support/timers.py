@@ -11,12 +11,6 @@ from pathlib import Path
 
 import pytest
 
-from emq import nodes
-from emq.connection import eviction, native, wire
-from emq.outbox import database, relay
-from emq.worker import worker
-from emq.worker.running import dispatcher, notes
-from emq.worker.upkeep import heartbeat
 from tests.support.levels import level_of
 
 NEVER_S = 3_600
@@ -25,20 +19,48 @@ NEVER_S = 3_600
 PATIENT_S = 30
 """A deadline that only a real hang reaches."""
 
-_SAFE_VALUES = [
-    (dispatcher, "MAX_WAIT_S", NEVER_S),
-    (dispatcher, "CANCEL_TIMEOUT_S", PATIENT_S),
-    (notes, "MAX_WAIT_S", PATIENT_S),
-    (worker, "KEEPER_STOP_TIMEOUT_S", PATIENT_S),
-    (worker, "RELEASE_TIMEOUT_S", PATIENT_S),
-    (heartbeat, "FINAL_TIMEOUT_S", PATIENT_S),
-    (relay, "STOP_TIMEOUT_S", PATIENT_S),
-    (database, "CLOSE_TIMEOUT_S", PATIENT_S),
-    (eviction, "TIMEOUT_S", PATIENT_S),
-    (native, "_PROBE_TIMEOUT_S", PATIENT_S),
-    (nodes, "RELEASE_TIMEOUT_S", PATIENT_S),
-    (wire, "STALLED_AFTER_S", PATIENT_S),
+_LATE_RELEASE = "emq.worker.running.dispatcher.MAX_WAIT_S"
+
+_FLOW_DEADLINES = [
+    "codemojex.bot.admins._TIMEOUT_S",
+    "codemojex.miniapp.member_lookup._TIMEOUT_S",
+    "codemojex.miniapp.routes.sharing._PREPARE_TIMEOUT_S",
+    "codemojex.miniapp.server._STOP_TIMEOUT_S",
+    "codemojex.outbound.claims._CLOSE_TIMEOUT_S",
+    "codemojex.outbound.limits.shared_rate_limits._TIMEOUT_S",
 ]
+
+# The short deadlines that each folder's tests would race. The game's are listed only where it is imported anyway.
+_DEADLINES = {
+    "tests": [
+        "emq.connection.eviction.TIMEOUT_S",
+        "emq.connection.native._PROBE_TIMEOUT_S",
+        "emq.connection.wire.STALLED_AFTER_S",
+        "emq.nodes.RELEASE_TIMEOUT_S",
+        "emq.outbox.database.CLOSE_TIMEOUT_S",
+        "emq.outbox.relay.STOP_TIMEOUT_S",
+        "emq.worker.running.dispatcher.CANCEL_TIMEOUT_S",
+        "emq.worker.running.notes.MAX_WAIT_S",
+        "emq.worker.upkeep.heartbeat.FINAL_TIMEOUT_S",
+        "emq.worker.worker.KEEPER_STOP_TIMEOUT_S",
+        "emq.worker.worker.RELEASE_TIMEOUT_S",
+    ],
+    "tests/bot": ["codemojex.bot.failover._TIMEOUT_S"],
+    "tests/flows": _FLOW_DEADLINES,
+    "tests/miniapp": _FLOW_DEADLINES,
+    "tests/monitoring": [
+        "codemojex.monitoring.alerts.alerter._COPY_TIMEOUT_S",
+        "codemojex.monitoring.heartbeat._SHUTDOWN_TIMEOUT_S",
+        "codemojex.monitoring.probe.TIMEOUT_S",
+    ],
+    "tests/outbound": [
+        "codemojex.concurrency.batcher._CLOSE_TIMEOUT_S",
+        "codemojex.outbound.claims._CLOSE_TIMEOUT_S",
+        "codemojex.outbound.limits.shared_rate_limits._TIMEOUT_S",
+        "codemojex.outbound.notifier._HOUSEKEEPING_GRACE_S",
+        "codemojex.upkeep.sweeper._SHUTDOWN_TIMEOUT_S",
+    ],
+}
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -49,10 +71,12 @@ def pytest_configure(config: pytest.Config) -> None:
 
 @pytest.fixture(autouse=True)
 def safe_timers(request: pytest.FixtureRequest) -> Iterator[None]:
-    """Replace the short timers with long ones."""
-    is_whole_system = level_of(Path(request.node.nodeid.partition("::")[0])) == "full"
-    with pytest.MonkeyPatch.context() as patch:
-        if not (is_whole_system or request.node.get_closest_marker("realtime")):
-            for module, name, value in _SAFE_VALUES:
-                patch.setattr(module, name, value)
+    """Turn off the worker's late release, and replace the short deadlines with long ones."""
+    path = Path(request.node.nodeid.partition("::")[0])
+    with pytest.MonkeyPatch.context() as patch:  # some tests undo their own `monkeypatch`
+        if level_of(path) != "full" and not request.node.get_closest_marker("realtime"):
+            patch.setattr(_LATE_RELEASE, NEVER_S)
+            for folder in path.parents:
+                for name in _DEADLINES.get(folder.as_posix(), ()):
+                    patch.setattr(name, PATIENT_S)
         yield
