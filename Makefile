@@ -83,7 +83,7 @@ unexport PYTHONDONTWRITEBYTECODE
 # tests/support/levels.py gives each test its level. Tests named in ARGS always run.
 NAMED := $(findstring tests/,$(ARGS))
 PYTEST := -m pytest --dist worksteal
-TESTS_MARKED = $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr $(CORES) + 1)) $(if $(NAMED),,-m "$(1)")
+TESTS_MARKED = $(PYTEST) -n $(or $(TEST_JOBS),$(CORES)) $(if $(NAMED),,-m "$(1)")
 QUICK_TESTS_AND_FLOWS = $(call TESTS_MARKED,not (matrix or slow or smoke or full))
 
 test: $(VENV)/tests style ## Install dependencies, check the style, and run the quick tests, which include the core's.

@@ -20,6 +20,7 @@ from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, find_inconsistencies
 from tests.emq.runtime.conftest import enqueued, expire_lease
 from tests.support.proxy import FaultProxy
+from tests.support.steps import release_late
 from tests.support.waiting import running, until
 
 ONCE = emq.WorkerOptions(max_attempts=1)
@@ -202,6 +203,7 @@ async def test_a_job_that_lost_its_lease_before_it_started_is_released(make: Mak
     worker = emq.Worker(make.jobs, handler, options=ONCE)
 
     worker._dispatcher.dispatch(await make.jobs.claim_batch(1), time.monotonic() - 60)
+    release_late(worker)
     await worker.run(until_empty=True)
 
     assert (handler.calls, worker.stats.released) == ([id], 1)
