@@ -79,6 +79,24 @@ async def test_skip_delays_gives_up_on_a_job_that_always_postpones_itself(emq_co
         await run_until_empty(emq_conn.queue("mail"), postpone, skip_delays=True)
 
 
+async def test_run_until_empty_writes_no_heartbeat(jobs: emq.Queue, keys) -> None:
+    await report.enqueue(jobs, 1)
+
+    await run_until_empty(jobs, emq.tasks(report))
+
+    assert await jobs.conn.command("KEYS", keys.journal + "*") == []
+
+
+async def test_run_until_empty_keeps_no_unknown_task_for_another_worker(make) -> None:
+    id = await make.waiting(b'{"task":"unknown","arguments":{}}')
+    await make.jobs.claim()
+    await make.expire_lease(id)
+
+    stats = await run_until_empty(make.jobs, emq.tasks(report), options=emq.WorkerOptions(max_attempts=1))
+
+    assert (stats.dead, stats.delayed) == (1, 0)
+
+
 async def test_a_held_job_can_have_state_and_a_queue(emq_conn: emq.Connector) -> None:
     mail = emq_conn.queue("mail")
     job = held_job(state="pool", source=mail)
