@@ -13,6 +13,7 @@ import sys
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
 from dataclasses import fields, replace
+from functools import partial
 from typing import Any, TypeVar
 
 import pytest
@@ -26,8 +27,6 @@ except ImportError:
         message = f"The {function.__name__} fixture needs pytest-asyncio: pip install pytest-asyncio"
         return pytest.fixture(name=function.__name__)(lambda: pytest.fail(message, pytrace=False))
 
-
-from functools import partial
 
 from .. import sync
 from ..app import App

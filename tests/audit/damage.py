@@ -6,15 +6,7 @@ from sqlalchemy import delete, insert, update
 
 from codemojex.play.people.pseudonyms import new_pseudonym
 from codemojex.store import schema
-from tests.play.makers import (
-    ADA,
-    BO,
-    CY,
-    GROUP,
-    NONCE,
-    T0,
-    mint,
-)
+from tests.play.makers import ADA, BO, CY, GROUP, NONCE, T0, mint
 
 games, guesses, notices = schema.games, schema.guesses, schema.notices
 DAY = "2026-12-01"

@@ -7,10 +7,11 @@ import subprocess
 from pathlib import Path
 
 import pytest
+import yaml
 from dotenv import dotenv_values
 
 from codemojex.config.settings import read_settings
-from tests.docs.files import DEPLOY, SETTINGS, yaml
+from tests.docs.files import DEPLOY, SETTINGS
 
 ROOT = DEPLOY.parent
 SINGLE, SPLIT = (yaml.safe_load((folder / "compose.yaml").read_text("utf-8")) for folder in (ROOT, DEPLOY))

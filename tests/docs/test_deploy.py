@@ -6,13 +6,14 @@ import json
 import re
 
 import pytest
+import yaml
 from typer.main import get_command
 
 from codemojex.cli.main import app
 from codemojex.config.settings import Settings, read_settings
 from codemojex.monitoring.listener import Listener
 from emq.console.server import _STATIC_FILES, is_loopback
-from tests.docs.files import DEPLOY, IMAGE, SETTINGS, yaml
+from tests.docs.files import DEPLOY, IMAGE, SETTINGS
 
 SERVICES = yaml.safe_load((DEPLOY / "compose.yaml").read_text("utf-8"))["services"]
 RESOURCES = list(yaml.safe_load_all((DEPLOY / "kubernetes.yaml").read_text("utf-8")))

@@ -9,13 +9,7 @@ import pytest
 from codemojex.game.keyboards import Level
 from codemojex.texts.steps import PLAY_COMMAND
 from tests.flows.dailies import TUESDAY_NOON, crack_daily, lose_daily, wrong_guesses
-from tests.flows.friends import (
-    accept,
-    friends_on_their_second_day,
-    payload_in,
-    reports_of,
-    shared_daily,
-)
+from tests.flows.friends import accept, friends_on_their_second_day, payload_in, reports_of, shared_daily
 from tests.support.wording import has_message, message_text, saw_message
 
 pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, usual="")

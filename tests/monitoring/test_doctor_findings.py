@@ -12,12 +12,7 @@ from telegram import WebhookInfo
 
 import emq
 from codemojex.cli.doctor import checks as doctor
-from codemojex.cli.doctor.checks import (
-    Level,
-    inline_finding,
-    privacy_finding,
-    webhook_finding,
-)
+from codemojex.cli.doctor.checks import Level, inline_finding, privacy_finding, webhook_finding
 from codemojex.config.settings import BadSettings, Settings, read_settings
 from codemojex.local.telegram import LocalTelegram
 from codemojex.process.queue_owners import QueueOwners

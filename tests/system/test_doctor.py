@@ -4,11 +4,7 @@ from __future__ import annotations
 
 from sqlalchemy import text
 
-from codemojex.cli.doctor.checks import (
-    Level,
-    connections_finding,
-    run_checks,
-)
+from codemojex.cli.doctor.checks import Level, connections_finding, run_checks
 from codemojex.config.settings import read_settings
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store import deployment, revision

@@ -19,15 +19,7 @@ from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.play.makers import ADA, BO, CY, FAR, MISS, NEAR, T0, open_table
 from tests.support.statements import rows
 from tests.support.waiting import until
-from tests.upkeep.damage import (
-    DAMAGE,
-    LATER,
-    Harness,
-    lost,
-    notices,
-    orphaned,
-    pending_result,
-)
+from tests.upkeep.damage import DAMAGE, LATER, Harness, lost, notices, orphaned, pending_result
 
 pytestmark = pytest.mark.slow
 

@@ -21,16 +21,7 @@ from emq.queue.lane_sweep import LaneSweep
 from emq.queue.repeats import Repeats
 from emq.queue.search import Search
 from emq.scripts import folder, script
-from tests.emq.core.script_calls import (
-    COROUTINES,
-    GROUP,
-    ID,
-    VERBS,
-    Call,
-    Recorder,
-    header,
-    script_file_text,
-)
+from tests.emq.core.script_calls import COROUTINES, GROUP, ID, VERBS, Call, Recorder, header, script_file_text
 
 pytestmark = pytest.mark.slow
 

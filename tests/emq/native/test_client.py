@@ -16,7 +16,7 @@ from tests.emq.conformance.steps import TABLE
 from tests.emq.core.makers import Maker, exercise_job_methods, ids
 from tests.emq.native.raw import Raw
 from tests.support.servers import ServerProcess
-from tests.support.waiting import until
+from tests.support.steps import age_leases
 
 WIRES: list[emq.connection.native.Wire] = [4, 6, "auto"]
 
@@ -246,12 +246,12 @@ async def test_worker_extends_leases_with_the_executor_of_its_connector_and_repo
         held: list[bool] = []
 
         async def slowly(job: emq.HeldJob) -> None:
-            # Four extensions take longer than one lease.
-            await until(lambda: worker.stats.leases.native + worker.stats.leases.scripts >= 4)
+            for _ in range(4):
+                await age_leases(worker, 10)  # a third of the lease
             held.append(job.lease.held)
             worker.stop()
 
-        worker = emq.Worker(conn.queue(queue), slowly, options=emq.WorkerOptions(lease_ms=600))
+        worker = emq.Worker(conn.queue(queue), slowly)
 
         await asyncio.wait_for(worker.run(), 60)
 

@@ -23,11 +23,7 @@ from tests.emq.runtime.conftest import enqueued, expire_lease, steal
 from tests.support.log_events import records
 from tests.support.processes import stopped
 from tests.support.proxy import FaultProxy
-from tests.support.steps import (
-    age_leases,
-    age_on_server,
-    extend_now,
-)
+from tests.support.steps import age_leases, age_on_server, extend_now
 from tests.support.waiting import eventually, until
 
 LEASE_S = 600

@@ -11,10 +11,7 @@ from emq.queue import metrics
 from emq.queue.metrics import Metric
 from emq.worker.options import WorkerStats
 from tests.emq.runtime.conftest import enqueued, steal
-from tests.support.steps import (
-    age_on_server,
-    extend_now,
-)
+from tests.support.steps import age_on_server, extend_now
 from tests.support.waiting import running, until
 
 

@@ -12,11 +12,7 @@ import redis
 import emq
 from emq.keys import Keyspace
 from tests.emq.runtime.conftest import TIMEOUT_MS, enqueued, time_out_in_thread, until_saturated
-from tests.support.steps import (
-    age_calls,
-    block_for,
-    make_late,
-)
+from tests.support.steps import age_calls, block_for, make_late
 from tests.support.waiting import eventually, running, until
 
 

@@ -20,12 +20,7 @@ from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, steal
 from tests.support.log_events import records
-from tests.support.steps import (
-    age_leases,
-    age_on_server,
-    block_for,
-    extend_now,
-)
+from tests.support.steps import age_leases, age_on_server, block_for, extend_now
 from tests.support.waiting import running, until
 
 SOON = WorkerOptions(beat_ms=50, backoff=exponential(0, 0))

@@ -12,10 +12,7 @@ import emq
 from emq.worker.running import health
 from emq.worker.running.health import Stuck
 from tests.emq.runtime.conftest import TIMEOUT_MS, enqueued, time_out_in_thread
-from tests.support.steps import (
-    age_calls,
-    block_for,
-)
+from tests.support.steps import age_calls, block_for
 from tests.support.waiting import running, until
 
 LANE = emq.group("USR", 1)

@@ -24,9 +24,7 @@ from emq.worker.upkeep import heartbeat
 from tests.emq.journals import add_runs, runs_of, state_of
 from tests.emq.runtime.conftest import enqueued
 from tests.support.log_events import records
-from tests.support.steps import (
-    block_for,
-)
+from tests.support.steps import block_for
 from tests.support.waiting import running, until
 
 

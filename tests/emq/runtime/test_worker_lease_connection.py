@@ -11,9 +11,7 @@ import redis
 
 import emq
 from tests.support.log_events import records
-from tests.support.steps import (
-    extend_now,
-)
+from tests.support.steps import extend_now
 from tests.support.waiting import running, until
 
 pytestmark = pytest.mark.slow

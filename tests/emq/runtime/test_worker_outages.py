@@ -23,10 +23,7 @@ from tests.emq.runtime.working import WorkerProcess
 from tests.support.log_events import records
 from tests.support.proxy import FaultProxy
 from tests.support.servers import Kind, ServerProcess
-from tests.support.steps import (
-    age_leases,
-    age_on_server,
-)
+from tests.support.steps import age_leases, age_on_server
 from tests.support.waiting import running, until
 
 OPTIONS = WorkerOptions(beat_ms=100, lease_ms=300_000)

@@ -13,11 +13,7 @@ import emq
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, fill, find_inconsistencies, keys_of
 from tests.emq.runtime.conftest import TIMEOUT_MS
-from tests.support.steps import (
-    age_calls,
-    age_on_server,
-    extend_now,
-)
+from tests.support.steps import age_calls, age_on_server, extend_now
 from tests.support.waiting import running, until
 
 

@@ -12,9 +12,7 @@ import emq
 from emq.worker.claiming.prefetch import MAX_WINDOW_S, Prefetch
 from tests.emq.lanes.consistency import A
 from tests.emq.runtime.conftest import enqueued, steal, until_saturated
-from tests.support.steps import (
-    extend_now,
-)
+from tests.support.steps import extend_now
 from tests.support.waiting import running, until
 
 

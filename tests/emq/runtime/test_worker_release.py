@@ -11,9 +11,7 @@ import pytest
 import emq
 from emq.worker.running.dispatcher import MAX_WAIT_S
 from tests.emq.runtime.conftest import enqueued
-from tests.support.steps import (
-    release_late,
-)
+from tests.support.steps import release_late
 from tests.support.waiting import running, until
 
 

@@ -12,10 +12,7 @@ import pytest
 import emq
 from tests.emq.runtime.conftest import enqueued, until_idle
 from tests.support.servers import ServerProcess
-from tests.support.steps import (
-    age_on_server,
-    block_for,
-)
+from tests.support.steps import age_on_server, block_for
 from tests.support.waiting import running, until
 
 

@@ -21,10 +21,7 @@ from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, steal
 from tests.emq.runtime.working import WorkerProcess
 from tests.support.log_events import records
-from tests.support.steps import (
-    block_for,
-    extend_now,
-)
+from tests.support.steps import block_for, extend_now
 from tests.support.waiting import running, until
 
 

@@ -19,19 +19,7 @@ from codemojex.play.privacy.export import export
 from codemojex.play.rooms import members
 from codemojex.play.rooms.games import EndReason
 from codemojex.store import schema
-from tests.play.makers import (
-    BO,
-    CY,
-    FAR,
-    GROUP,
-    MISS,
-    NEAR,
-    T0,
-    finish_days,
-    group,
-    mint,
-    open_table,
-)
+from tests.play.makers import BO, CY, FAR, GROUP, MISS, NEAR, T0, finish_days, group, mint, open_table
 
 ZED = Person(5_000_000_777, "Zed & Zo", "Quux<3", "zedquux", "en")
 

@@ -20,16 +20,7 @@ from codemojex.play.views import points as points_view
 from codemojex.play.views.leaderboards import TOP_SIZE, Period
 from codemojex.store import schema
 from codemojex.store.engine import open_store
-from tests.play.dailies import (
-    DAY,
-    DAY_OVER_S,
-    NEXT_DAY,
-    board,
-    boards,
-    crack,
-    execute,
-    points_violations,
-)
+from tests.play.dailies import DAY, DAY_OVER_S, NEXT_DAY, board, boards, crack, execute, points_violations
 from tests.play.makers import ADA, BO, NEAR, SECRET, T0, WRONG, mint, open_table, puzzle
 from tests.support.statements import rows
 

@@ -7,9 +7,7 @@ import json
 import pytest
 
 from codemojex.store import revision
-from tests.store.backups.support import (
-    add_player,
-)
+from tests.store.backups.support import add_player
 from tests.support.commands import run_codemojex
 
 pytestmark = pytest.mark.slow

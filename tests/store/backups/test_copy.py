@@ -11,14 +11,7 @@ from sqlalchemy.exc import OperationalError
 from codemojex.store import backups, ranges, revision, schema
 from codemojex.store.backups import transfer
 from codemojex.store.backups.errors import BadBackup, InUse, NotEmpty
-from tests.store.backups.support import (
-    add_history,
-    add_player,
-    connected,
-    contents,
-    crash_during,
-    execute,
-)
+from tests.store.backups.support import add_history, add_player, connected, contents, crash_during, execute
 from tests.support.commands import run_codemojex
 from tests.support.waiting import until
 from tests.system.deployment import on_sqlite
