@@ -25,6 +25,12 @@ def store(request) -> str:
     return request.param
 
 
+@pytest.fixture
+def abandons_at_once(monkeypatch) -> None:
+    """Make the relay leave a connection that hangs to close in the background."""
+    monkeypatch.setattr("emq.outbox.database.CLOSE_TIMEOUT_S", 0.01)
+
+
 def execute(shop, sql: str) -> list:
     with shop.engine.begin() as connection:
         result = connection.exec_driver_sql(sql)
@@ -52,6 +58,7 @@ async def test_the_relay_takes_no_part_in_serializable_transactions(shop, conn):
     assert shop.ran == ["order"]
 
 
+@pytest.mark.usefixtures("abandons_at_once")
 @pytest.mark.parametrize("fault", ["freeze", "cut"])
 async def test_a_broken_connection_is_reported_and_replaced(
     shop, conn, short_intervals, monkeypatch, caplog, fault
@@ -127,6 +134,7 @@ async def test_a_stopped_worker_leaves_no_connection(shop, conn):
     await until(lambda: execute(shop, f"SELECT count(*) {OTHERS}") == [0])
 
 
+@pytest.mark.usefixtures("abandons_at_once")
 @pytest.mark.parametrize("store", ["sqlalchemy"])
 async def test_a_hung_database_leaves_out_only_the_metrics_of_the_outbox(shop, conn):
     async with shop.relay(conn) as relay, serving(0, relay.metrics, host="127.0.0.1") as port:
