@@ -1,7 +1,7 @@
 """``pytest --pause SEED`` stops the test process for a second during each test, to find tests that race a timer.
 
-The moment is a seeded share of the time that the test took in its last run. A test that has never run is not paused
-reliably, so the summary says how many pauses landed.
+The moment is a seeded share of the time that the test took in its last run without the option. A test may end
+sooner this time, so the summary says how many pauses landed.
 """
 
 from __future__ import annotations
@@ -44,21 +44,21 @@ def pytest_configure(config: pytest.Config) -> None:
     if config.option.pause is None and config.option.pause_share < 1:
         raise pytest.UsageError("--pause-share needs --pause SEED")
     cache = getattr(config, "cache", None)
-    if cache is not None and not hasattr(config, "workerinput"):
-        config.pluginmanager.register(_Durations(cache))
     if config.option.pause is not None:
         config.pluginmanager.register(_Pauses(config, cache.get(_DURATIONS, {}) if cache else {}))
+    elif cache is not None and not hasattr(config, "workerinput"):
+        config.pluginmanager.register(_Durations(cache))
 
 
 class _Durations:
-    """Remembers how long each test takes without its pause."""
+    """Remembers how long each test takes."""
 
     def __init__(self, cache: pytest.Cache) -> None:
         self._cache = cache
         self._seconds: dict[str, float] = {}
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
-        if report.when == "call" and report.passed and "paused_after_s" not in dict(report.user_properties):
+        if report.when == "call" and report.passed:
             self._seconds[report.nodeid] = round(report.duration, 4)
 
     def pytest_sessionfinish(self) -> None:
@@ -72,7 +72,7 @@ class _Pauses:
     def __init__(self, config: pytest.Config, durations: dict[str, float]) -> None:
         self._seed, self._share, self._durations = config.option.pause, config.option.pause_share, durations
         self._stopper: subprocess.Popen[str] | None = None
-        self._tests = self._landed = 0
+        self._has_landed: dict[str, bool] = {}
         self._in_real_time: list[str] = []
 
     def pytest_collection_modifyitems(self, config: pytest.Config, items: list[pytest.Item]) -> None:
@@ -110,17 +110,21 @@ class _Pauses:
         if report.when == "call" and "realtime" in report.keywords:
             self._in_real_time.append(report.nodeid)
         elif report.when == "call":
-            self._tests += 1
-            self._landed += "paused_after_s" in dict(report.user_properties)
+            self._has_landed[report.nodeid] = "paused_after_s" in dict(report.user_properties)
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
-        terminalreporter.section(f"pauses with seed {self._seed}")
+        line, tests = terminalreporter.line, self._has_landed
+        terminalreporter.section(f"pauses with seed {self._seed}, in {self._share:.0%} of the selected tests")
         for test in sorted(self._in_real_time):
-            terminalreporter.line(f"in real time: {test}")
-        terminalreporter.line(
-            f"{self._landed} of {self._tests} pauses landed inside a test; "
-            f"{len(self._in_real_time)} tests ran in real time, without one"
-        )
+            line(f"marked realtime, so not paused: {test}")
+        for test in sorted(tests) if terminalreporter.verbosity > 0 else ():
+            if not tests[test]:
+                line(f"ended before its pause: {test}")
+        if unknown := tests.keys() - self._durations.keys():
+            line(
+                f"{len(unknown)} tests were paused only near their start; run them once without --pause first"
+            )
+        line(f"{sum(tests.values())} of {len(tests)} pauses landed inside a test; -v lists the others")
 
     def pytest_unconfigure(self) -> None:
         if self._stopper is not None:

@@ -57,11 +57,18 @@ def test_a_pause_fails_a_test_that_races_a_timer_and_spares_one_in_real_time(run
     seconds = {"test_races_a_timer": 2, "test_is_over_before_its_pause": 1_000}
     durations.write_text(json.dumps({f"test_sample.py::{name}": value for name, value in seconds.items()}))
 
-    output = run("--pause", "1", "-k", "not many")
+    output = run("--pause", "1", "-v", "-k", "not many")
 
     assert "FAILED test_sample.py::test_races_a_timer" in output
-    assert "in real time: test_sample.py::test_in_real_time" in output
+    assert "not paused: test_sample.py::test_in_real_time" in output
+    assert "ended before its pause: test_sample.py::test_is_over_before_its_pause" in output
+    assert "near their start" not in output
+    assert list(json.loads(durations.read_text()).values()) == list(seconds.values())  # so the seed repeats
     assert "1 of 2 pauses landed inside a test" in output
+
+
+def test_the_summary_asks_for_a_first_run_without_pauses(run):
+    assert "1 tests were paused only near their start" in run("--pause", "1", "-k", "over")
 
 
 def test_a_share_depends_only_on_the_seed(run):
