@@ -197,6 +197,6 @@ async def test_unprintable_exception_or_generator_exit_retries_the_job(
     async def each(job: emq.HeldJob) -> None:
         raise error
 
-    worker = emq.Worker(conn.queue(queue), each)
+    worker = emq.Worker(conn.queue(queue), each, options=emq.WorkerOptions(backoff=lambda _: 600_000))
     async with running(worker):
         await until(lambda: worker.stats.retried == 1)
