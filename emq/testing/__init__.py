@@ -13,7 +13,6 @@ import sys
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
 from dataclasses import fields, replace
-from functools import partial
 from typing import Any, TypeVar
 
 import pytest
@@ -140,8 +139,10 @@ async def _run_queues(
         while True:
             claimed_before = total.claimed
             for queue in queues:
-                make_worker = partial(LoneWorker, queue, handler, options=options)
-                total = _sum_stats(total, await _run_workers(queue, make_worker, skip_delays, raise_errors))
+                stats = await _run_workers(
+                    queue, handler, None, options, skip_delays, raise_errors, LoneWorker
+                )
+                total = _sum_stats(total, stats)
             if total.claimed == claimed_before or len(queues) == 1:
                 return total
             skip_delays = skip_delays is True  # a duration is skipped only once
@@ -174,8 +175,7 @@ async def run_until_empty(
         EmqError: ``skip_delays`` is ``True`` and a job keeps postponing itself.
     """
     async with _test_run(handler, options, raise_errors) as options:
-        make_worker = partial(LoneWorker, queue, handler, batch=batch, options=options)
-        return await _run_workers(queue, make_worker, skip_delays, raise_errors)
+        return await _run_workers(queue, handler, batch, options, skip_delays, raise_errors, LoneWorker)
 
 
 @contextlib.asynccontextmanager
@@ -208,15 +208,18 @@ async def _test_run(
 
 async def _run_workers(
     queue: Queue,
-    make_worker: Callable[[], Worker],
+    handler: EachHandler | None,
+    batch: BatchHandler | None = None,
+    options: WorkerOptions | None = None,
     skip_delays: bool | Duration = False,
     raise_errors: bool = False,
+    worker_class: type[Worker] = Worker,
 ) -> WorkerStats:
     """Run a worker until the queue is empty, and another after each skipped delay."""
     remaining_ms = math.inf if skip_delays is True else to_ms(skip_delays or 0, "skip_delays")
     total, idle_skips = WorkerStats(), 0
     while True:
-        worker = make_worker()
+        worker = worker_class(queue, handler, batch=batch, options=options)
         await worker.run(until_empty=True)
         stats = worker.stats
         total = _sum_stats(total, stats)

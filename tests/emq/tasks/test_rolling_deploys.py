@@ -7,7 +7,8 @@ from datetime import timedelta
 import pytest
 
 import emq
-from emq.testing import _run_workers, run_until_empty
+from emq.testing import _run_workers as run_workers
+from emq.testing import run_until_empty
 from emq.worker.settling import endings
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, find_inconsistencies
@@ -36,11 +37,6 @@ async def phone() -> None:
 
 
 OLD, NEW = emq.tasks(old_send), emq.tasks(new_send, post, phone)
-
-
-async def run_workers(jobs: emq.Queue, handler, options=None, skip_delays=False) -> emq.WorkerStats:
-    """Like `run_until_empty`, but with production workers."""
-    return await _run_workers(jobs, lambda: emq.Worker(jobs, handler, options=options), skip_delays)
 
 
 @pytest.mark.slow
