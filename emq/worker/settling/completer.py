@@ -24,6 +24,8 @@ from .endings import Answer, Ending, Place, Postponed, Release, answers_to, send
 MAX_COUNTED_TASKS = 1_000
 """Each name becomes a metric's label, and any client can enqueue a job with a new one."""
 
+_GUARD_POLL_INTERVAL_S = 0.005
+
 log: logging.Logger = logging.getLogger("emq.worker")
 
 _COUNTER_NAMES: dict[Answer, str] = {
@@ -77,6 +79,7 @@ class Completer:
         self._releases: deque[Ending] = deque()  # another thread may append
         self._releases_in_flight = 0
         self._guard_answers: dict[tuple[str, int], Answer] = {}
+        self._is_guard_flushing = False
         self._wakeup = asyncio.Event()
         self._wake_from_thread: Callable[[], object] = self._wakeup.set  # until `run` has a loop
         self._flush_ended = asyncio.Event()
@@ -128,7 +131,11 @@ class Completer:
             releases = [self._releases.popleft() for _ in range(self._releases_in_flight)]
             self._in_flight, self._queued_endings = self._queued_endings + releases, []
             self._done_in_flight, self._done_jobs = self._done_jobs, []
-            error = self._record(await self._send(self._done_in_flight, self._in_flight))
+            answered = await self._send(self._done_in_flight, self._in_flight)
+            # If the guard's request came first, only its reply says what became of the jobs.
+            while answered and self._is_guard_flushing:  # noqa: ASYNC110
+                await asyncio.sleep(_GUARD_POLL_INTERVAL_S)
+            error = self._record(answered)
             self._in_flight, self._done_in_flight, self._releases_in_flight = [], [], 0
             self._flush_ended.set()
             if error is None:
@@ -146,9 +153,13 @@ class Completer:
         completions = map(Ending.done, [*self._done_in_flight, *self._done_jobs])
         unsettled_endings = [*completions, *self._in_flight, *self._queued_endings, *self._releases]
         unsent_endings = [ending for ending in unsettled_endings if ending[:2] not in self._guard_answers]
-        for ending, answer in await send_endings(jobs, unsent_endings):
-            if not isinstance(answer, Exception | Refused):
-                self._guard_answers[ending[:2]] = answer
+        self._is_guard_flushing = True
+        try:
+            for ending, answer in await send_endings(jobs, unsent_endings):
+                if not isinstance(answer, Exception | Refused):
+                    self._guard_answers[ending[:2]] = answer
+        finally:
+            self._is_guard_flushing = False
 
     async def _send(self, jobs: Sequence[HeldJob], endings: Sequence[Ending]) -> list[tuple[Ending, Answer]]:
         """Complete ``jobs`` and send ``endings``. Return the answers that remain to be recorded."""

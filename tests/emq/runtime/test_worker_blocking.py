@@ -7,10 +7,12 @@ import threading
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 import redis
 
 import emq
 from emq.keys import Keyspace
+from emq.worker.settling import completer
 from tests.emq.runtime.conftest import TIMEOUT_MS, enqueued, time_out_in_thread, until_saturated
 from tests.support.steps import age_calls, block_for, make_late
 from tests.support.waiting import eventually, running, until
@@ -113,6 +115,40 @@ async def test_a_blocked_loop_completes_finished_jobs_and_releases_unstarted_one
     assert started == ids
     assert (worker.stats.completed, worker.stats.gone, worker.stats.stale) == (6, 0, 0)
     assert worker.stats.released >= 4
+
+
+async def test_a_job_counts_as_completed_if_the_loop_resumes_before_the_guard_has_its_reply(
+    jobs: emq.Jobs, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    finished, _ = await enqueued(jobs, 2)
+    both_run, guard_has_sent, loop_has_reply = asyncio.Barrier(2), threading.Event(), threading.Event()
+    send_endings, send = completer.send_endings, completer.Completer._send
+
+    async def send_from_guard(queue, endings):
+        answers = await send_endings(queue, endings)
+        if threading.current_thread() is not threading.main_thread():
+            guard_has_sent.set()
+            await until(loop_has_reply.is_set)
+        return answers
+
+    async def send_from_loop(*args):
+        await until(guard_has_sent.is_set)
+        answers = await send(*args)
+        asyncio.get_running_loop().call_soon(loop_has_reply.set)
+        return answers
+
+    async def handle(job: emq.HeldJob) -> None:
+        await both_run.wait()
+        if job.id != finished:
+            await until(lambda: len(worker._completer) or guard_has_sent.is_set())
+            guard_has_sent.wait(90)
+
+    monkeypatch.setattr(completer, "send_endings", send_from_guard)
+    monkeypatch.setattr(completer.Completer, "_send", send_from_loop)
+    async with running(emq.Worker(jobs, handle)) as worker:
+        await until(lambda: worker.stats.completed + worker.stats.gone == 2)
+
+    assert (worker.stats.completed, worker.stats.gone) == (2, 0)
 
 
 async def test_jobs_that_block_the_loop_one_after_another_each_complete_once(jobs: emq.Jobs) -> None:
