@@ -15,7 +15,7 @@ import emq
 
 url, queue, interruptions = sys.argv[1:]
 app = emq.App(url)
-raised = []
+raised, handled = [], []
 
 
 @app.task(queue=queue, name="send")
@@ -24,6 +24,7 @@ def send(to: str, copies: list[int]) -> None:
 
 
 def interrupt(*_):
+    handled.append(True)
     raise raised[-1]
 
 
@@ -43,13 +44,12 @@ known.enqueue("Ada", [])
 for _, call, kind in zip(range(int(interruptions)), itertools.cycle(CALLS), itertools.cycle(ERRORS)):
     faulthandler.dump_traceback_later(60, exit=True)
     assert known.enqueue("Ada", []).duplicate
-    raised[:] = [kind()]
+    raised[:], handled[:] = [kind()], []
     gc.collect(0)
     try:
         signal.setitimer(signal.ITIMER_REAL, rng.uniform(1e-6, 5e-4))
-        while signal.getitimer(signal.ITIMER_REAL)[0]:
+        while not handled:  # on a busy machine, the signal can arrive long after the timer has expired
             call()
-        call()  # by now, the handler has run
     except BaseException as error:
         if error is not raised[-1]:
             raise
