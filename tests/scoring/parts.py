@@ -55,7 +55,7 @@ class UnreachableLanes(GuessLanes):
         pass
 
     async def paused(self) -> list[int]:
-        raise emq.NotSent("nobody is there")
+        raise emq.NotSent("the queue server is unreachable")
 
 
 async def admit_guesses(table: Table, count: int) -> list[GuessJob]:
