@@ -14,28 +14,30 @@ _BUTTON_PADDING = 10
 LINE_WIDTH = 306
 """The width at which a line of a message wraps."""
 
-# Open Sans Semibold at 13 pixels, rounded up. A message's regular text is slightly narrower.
+# Open Sans Semibold at 13 pixels, to the nearest half pixel. A message's regular text is slightly narrower.
 _CHARACTERS_BY_WIDTH = {
-    3.5: "', ",
-    4: "ijlIJ!.:·¡",
-    4.5: "()-",
-    5: "f•",
-    5.5: "t/“”",
-    6: "r?¿г",
-    6.5: "csz–с",
-    7: "vyFзтуэ",
-    7.5: "egkxELSTZ0123456789+«»−екхяГЕТ",
-    8: "aoPYабвлоьЗР",
-    8.5: "bdhnpquCKRVXднпрчБКСУХЬЭЯ",
-    9: "ABицАВ",
-    9.5: "GъДЛЧЪ",
-    10: "DHU&фНПЦ",
-    10.5: "NOQжмИО",
-    11: "w…ыФ",
-    11.5: "%юЫ",
-    12: "MЖМ",
-    12.5: "mWшщ",
-    14: "ШЩЮ",
+    3: "'",
+    3.5: "ijl!,.:·¡ ",
+    4: "IJ()-",
+    4.5: "f",
+    5: "t/•“”",
+    5.5: "r",
+    6: "z?¿г",
+    6.5: "cs–зстэ",
+    7: "gvxyFLS«»ухГ",
+    7.5: "aekETYZ0123456789+−аекяЕТ",
+    8: "bdopqCPVXбвдлорчьБЗРСХ",
+    8.5: "hnuABKRнпцАВКУЬЭЯ",
+    9: "иъЧЪ",
+    9.5: "DGU&ДЛП",
+    10: "HNOQфНОЦ",
+    10.5: "w…жмыИ",
+    11: "%юФ",
+    11.5: "ЖЫ",
+    12: "MшщМ",
+    12.5: "mW",
+    13.5: "Ш",
+    14: "ЩЮ",
 }
 _WIDTHS = {char: width for width, chars in _CHARACTERS_BY_WIDTH.items() for char in chars}
 _EMOJI_WIDTH = 20

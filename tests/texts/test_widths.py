@@ -8,10 +8,15 @@ from codemojex.texts.widths import label_fits, shown_label, text_width
 
 
 @pytest.mark.parametrize(
-    ("label", "columns"), [("↩️ Last guess", 3), ("💡 Подсказка", 3), ("📅 Сегодняшняя загадка", 2)]
+    ("label", "columns", "shown"),
+    [
+        ("↩️ Last guess", 3, "↩️ Last gue…"),
+        ("💡 Подсказка", 3, "💡 Подсказ…"),
+        ("📅 Сегодняшняя загадка", 2, "📅 Сегодняшняя за…"),
+    ],
 )
-def test_a_label_that_the_client_cuts_needs_a_row_with_one_button_fewer(label, columns):
-    assert not label_fits(label, columns)
+def test_a_label_is_cut_where_the_client_cuts_it(label, columns, shown):
+    assert shown_label(label, columns) == shown
     assert label_fits(label, columns - 1)
 
 
@@ -20,10 +25,6 @@ def test_a_label_that_the_client_cuts_needs_a_row_with_one_button_fewer(label, c
 )
 def test_a_label_that_fits_is_shown_whole(label, columns):
     assert shown_label(label, columns) == label
-
-
-def test_a_label_is_cut_where_the_client_cuts_it():
-    assert shown_label("↩️ Last guess", 3) == "↩️ Last gue…"
 
 
 def test_accents_and_invisible_characters_take_no_room():
