@@ -14,7 +14,6 @@ from codemojex.game.scoring import HINT_COST
 from codemojex.play.rooms.games import GameView
 from codemojex.texts import marks, options, symbols
 from codemojex.texts.buttons import arrange_in_rows, menu
-from codemojex.texts.commands import describe_commands
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html, collapsed_quote, looks_blank, sanitize, to_plain_text
 from codemojex.texts.steps import step_button
@@ -94,7 +93,7 @@ class GreetingTexts(TextsMixin):
     ) -> Html:
         """Return a page of the help. The commands page lists ``commands``, with the ``advanced`` ones in a section."""
         if tab is HelpTab.COMMANDS:
-            lines = {name: f"/{name} – {text}" for name, text in describe_commands(self._language, commands)}
+            lines = {name: f"/{name} – {self._say(f'command-{name}')}" for name in commands}
             return self._say(
                 "help-commands",
                 commands=rows(*(line for name, line in lines.items() if name not in advanced)),

@@ -66,7 +66,7 @@ help-playing =
     abcd or 1234 (in the order of the buttons)
 
     Stuck? /hint reveals an emoji and its spot, and counts as one guess.
-    Sure of a spot? /pin 3 🍌 keeps 🍌 in spot 3 of your next guesses.
+    Sure of a spot? <code>/pin 3 🍌</code> keeps 🍌 in spot 3 of your next guesses.
 
     🔎 marks an earlier guess that rules out your new one. “Keep 1 in place and move 2” means: reuse exactly three of its emojis, only one in the same spot.
 help-levels =
@@ -124,13 +124,13 @@ rules-theme = <b>{ $title }</b> (<code>/new { $theme }</code>)
 
 command-new = Start a game
     .synonyms = play, game, new game, newgame, start, begin, restart, go
-command-guess = Send a guess: /guess 🍎🍌🍇🍓
+command-guess = Send a guess: <code>/guess 🍎🍌🍇🍓</code>
     .synonyms = try, answer, submit
 command-board = Show the board
     .synonyms = status, show, continue, resume
-command-pin = Keep an emoji in one spot: /pin 3 🍌
+command-pin = Keep an emoji in one spot: <code>/pin 3 🍌</code>
     .synonyms = lock
-command-unpin = Unpin the emoji in a spot: /unpin 3
+command-unpin = Unpin the emoji in a spot: <code>/unpin 3</code>
     .synonyms = unlock
 command-hint = Reveal an emoji and its spot
     .synonyms = clue
@@ -169,7 +169,7 @@ did-you-mean = Did you mean { $suggestion }?
 news =
     📣 { $words }
 
-    To turn off announcements: /settings news off
+    To turn off announcements: <code>/settings news off</code>
 maintenance = 🛠 I'm down for maintenance. I'll answer your messages as soon as I'm back.
 only-in-private = That only works in a private chat. Message me at { $bot }.
 only-in-private-nameless = That only works in a private chat with me.

@@ -50,7 +50,7 @@ played-newer = ◀ Newer
 played-older = Older ▶
 played-back = ◀ Back
 replay = 🎬 <b>{ $about }</b>
-replay-none = I can only show games you've finished. Find them with /stats games.
+replay-none = I can only show games you've finished. Find them with <code>/stats games</code>.
 
 top-unnamed = 🎭 Anonymous
 top-title = 🏆 <b>{ $scope } · { $period }</b>

@@ -91,7 +91,7 @@ refused-not-filling =
 refused-bad-position = There's no spot “{ $position }”. Choose 1 to { $places }, like <code>/pin 3 🍌</code>.
 refused-not-one-symbol = Pin one emoji at a time, like <code>/pin 3 🍌</code>. You sent { $count }.
 refused-not-on-keyboard = This game doesn't use { $shown }.
-refused-pin-taken = { $symbol } is already pinned to spot { $position }. Send /unpin { $position } first.
+refused-pin-taken = { $symbol } is already pinned to spot { $position }. Send <code>/unpin { $position }</code> first.
 
 ## Other commands
 

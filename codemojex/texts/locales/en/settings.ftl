@@ -100,14 +100,15 @@ privacy =
 
     That's all, and I don't share it with anyone. Other players see your name in the games and groups you play in, and your friends also see how you did in the daily puzzle. Your name only appears on the global leaderboard if you turn that on in /settings.
 
-    Download your data: /privacy export
-    Delete your data: /privacy forget
+    Download your data: <code>/privacy export</code>
+    Delete your data: <code>/privacy forget</code>
     Deleted data can remain in backups until newer ones replace them.
 privacy-ask =
     ⚠️ <b>Delete your data?</b>
     This deletes your name, settings, friends, streak and rankings, makes your past guesses anonymous, and ends any solo game in progress. It can't be undone.
 
     To confirm, tap the button or send <code>/privacy forget yes</code>.
+privacy-button-export = Download my data
 privacy-button-forget = Delete my data
 privacy-button-keep = Keep my data
 privacy-kept = Nothing was deleted.

@@ -62,7 +62,7 @@ pins-rest =
         [1] Envía solo el emoji que falta, o los { $places } como siempre.
        *[other] Envía solo los { $n } emojis que faltan, o los { $places } como siempre.
     }
-pins-none = No hay nada fijado. Para dejar 🍌 en el lugar 3 de cada intento, envía /pin 3 🍌.
+pins-none = No hay nada fijado. Para dejar 🍌 en el lugar 3 de cada intento, envía <code>/pin 3 🍌</code>.
 perhaps = ¿Es un intento? Toca el botón para enviarlo.
 accepted = Intento enviado: { $symbols }
 not-your-game = No estás en esa partida. Envía /new para empezar la tuya.

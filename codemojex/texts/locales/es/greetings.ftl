@@ -74,7 +74,7 @@ help-playing =
     abcd o 1234 (según el orden de los botones)
 
     ¿No sabes cómo seguir? /hint revela un emoji y su lugar, y cuenta como un intento.
-    ¿Tienes claro un lugar? /pin 3 🍌 deja 🍌 en el lugar 3 de tus próximos intentos.
+    ¿Tienes claro un lugar? <code>/pin 3 🍌</code> deja 🍌 en el lugar 3 de tus próximos intentos.
 
     🔎 marca un intento anterior que descarta el nuevo. «Deja 1 en su lugar y mueve 2» significa: repite justo tres de sus emojis, solo uno en el mismo lugar.
 help-levels =
@@ -132,13 +132,13 @@ rules-theme = <b>{ $title }</b> (<code>/new { $theme }</code>)
 
 command-new = Empezar una partida
     .synonyms = jugar, juego, nuevo, nueva, partida, nueva partida, otra partida, empezar, comenzar, iniciar, reiniciar
-command-guess = Enviar un intento: /guess 🍎🍌🍇🍓
+command-guess = Enviar un intento: <code>/guess 🍎🍌🍇🍓</code>
     .synonyms = intento, intentar, adivinar, probar, respuesta
 command-board = Ver el tablero
     .synonyms = tablero, estado, continuar, seguir, retomar
-command-pin = Fijar un emoji en un lugar: /pin 3 🍌
+command-pin = Fijar un emoji en un lugar: <code>/pin 3 🍌</code>
     .synonyms = fijar
-command-unpin = Soltar el emoji de un lugar: /unpin 3
+command-unpin = Soltar el emoji de un lugar: <code>/unpin 3</code>
     .synonyms = soltar, desfijar
 command-hint = Revelar un emoji y su lugar
     .synonyms = pista, pistas
@@ -177,7 +177,7 @@ did-you-mean = ¿Quisiste decir { $suggestion }?
 news =
     📣 { $words }
 
-    Para no recibir novedades: /settings news off
+    Para no recibir novedades: <code>/settings news off</code>
 maintenance = 🛠 Estoy en mantenimiento. Responderé a tus mensajes en cuanto vuelva.
 only-in-private = Eso solo funciona por privado. Escríbeme a { $bot }.
 only-in-private-nameless = Eso solo funciona en un chat privado conmigo.

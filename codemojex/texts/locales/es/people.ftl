@@ -50,7 +50,7 @@ played-newer = ◀ Recientes
 played-older = Antiguas ▶
 played-back = ◀ Volver
 replay = 🎬 <b>{ $about }</b>
-replay-none = Solo puedo mostrar partidas que hayas terminado. Búscalas con /stats games.
+replay-none = Solo puedo mostrar partidas que hayas terminado. Búscalas con <code>/stats games</code>.
 
 top-unnamed = 🎭 De incógnito
 top-title = 🏆 <b>{ $scope } · { $period }</b>

@@ -91,7 +91,7 @@ refused-not-filling =
 refused-bad-position = No existe el lugar «{ $position }». Elige del 1 al { $places }, por ejemplo <code>/pin 3 🍌</code>.
 refused-not-one-symbol = Fija los emojis de uno en uno, por ejemplo <code>/pin 3 🍌</code>. Enviaste { $count }.
 refused-not-on-keyboard = En esta partida no hay { $shown }.
-refused-pin-taken = Ya fijaste { $symbol } en el lugar { $position }. Primero envía /unpin { $position }.
+refused-pin-taken = Ya fijaste { $symbol } en el lugar { $position }. Primero envía <code>/unpin { $position }</code>.
 
 ## Otros comandos
 

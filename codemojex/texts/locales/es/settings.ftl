@@ -100,14 +100,15 @@ privacy =
 
     Eso es todo, y no lo comparto con nadie. Los demás ven tu nombre en las partidas y los grupos donde juegas, y tus amigos también ven cómo te fue en el reto diario. Tu nombre solo aparece en la clasificación global si lo activas en /settings.
 
-    Descarga tus datos: /privacy export
-    Elimina tus datos: /privacy forget
+    Descarga tus datos: <code>/privacy export</code>
+    Elimina tus datos: <code>/privacy forget</code>
     Los datos eliminados pueden seguir en las copias de seguridad hasta que otras nuevas las reemplacen.
 privacy-ask =
     ⚠️ <b>¿Eliminar tus datos?</b>
     Se eliminarán tu nombre, ajustes, amigos, racha y clasificaciones, tus intentos anteriores pasarán a ser anónimos y terminará tu partida individual en curso. No se puede deshacer.
 
     Para confirmar, toca el botón o envía <code>/privacy forget yes</code>.
+privacy-button-export = Descargar mis datos
 privacy-button-forget = Eliminar datos
 privacy-button-keep = Conservarlos
 privacy-kept = No se eliminó nada.

@@ -62,7 +62,7 @@ pins-rest =
         [1] Mande só o emoji que falta, ou os { $places } como sempre.
        *[other] Mande só os { $n } emojis que faltam, ou os { $places } como sempre.
     }
-pins-none = Nada fixado. Para manter 🍌 na posição 3 em todos os palpites, mande /pin 3 🍌.
+pins-none = Nada fixado. Para manter 🍌 na posição 3 em todos os palpites, mande <code>/pin 3 🍌</code>.
 perhaps = Isso é um palpite? Toque no botão para enviar.
 accepted = Palpite enviado: { $symbols }
 not-your-game = Você não está nessa partida. Mande /new para começar a sua.

@@ -74,7 +74,7 @@ help-playing =
     abcd ou 1234 (na ordem dos botões)
 
     Travou? /hint revela um emoji e sua posição, e conta como um palpite.
-    Tem certeza de uma posição? /pin 3 🍌 mantém 🍌 na posição 3 nos próximos palpites.
+    Tem certeza de uma posição? <code>/pin 3 🍌</code> mantém 🍌 na posição 3 nos próximos palpites.
 
     🔎 marca um palpite anterior que descarta o novo. “Mantenha 1 na posição e mova 2” quer dizer: repita exatamente três emojis dele, só um na mesma posição.
 help-levels =
@@ -132,13 +132,13 @@ rules-theme = <b>{ $title }</b> (<code>/new { $theme }</code>)
 
 command-new = Começar uma partida
     .synonyms = jogar, jogo, novo, nova, novo jogo, nova partida, partida, começar, iniciar, recomeçar, bora
-command-guess = Dar um palpite: /guess 🍎🍌🍇🍓
+command-guess = Dar um palpite: <code>/guess 🍎🍌🍇🍓</code>
     .synonyms = palpite, chute, chutar, tentar, tentativa, resposta
 command-board = Mostrar o tabuleiro
     .synonyms = tabuleiro, mostrar, continuar
-command-pin = Fixar um emoji em uma posição: /pin 3 🍌
+command-pin = Fixar um emoji em uma posição: <code>/pin 3 🍌</code>
     .synonyms = fixar, travar
-command-unpin = Soltar o emoji de uma posição: /unpin 3
+command-unpin = Soltar o emoji de uma posição: <code>/unpin 3</code>
     .synonyms = soltar, desafixar, destravar
 command-hint = Revelar um emoji e sua posição
     .synonyms = dica, dicas, pista
@@ -177,7 +177,7 @@ did-you-mean = Você quis dizer { $suggestion }?
 news =
     📣 { $words }
 
-    Para não receber mais novidades: /settings news off
+    Para não receber mais novidades: <code>/settings news off</code>
 maintenance = 🛠 Estou em manutenção. Respondo suas mensagens assim que voltar.
 only-in-private = Isso só funciona no privado. Fale comigo em { $bot }.
 only-in-private-nameless = Isso só funciona no privado comigo.

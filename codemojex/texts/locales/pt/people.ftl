@@ -50,7 +50,7 @@ played-newer = ◀ Recentes
 played-older = Antigas ▶
 played-back = ◀ Voltar
 replay = 🎬 <b>{ $about }</b>
-replay-none = Só posso mostrar partidas que você terminou. Veja quais em /stats games.
+replay-none = Só posso mostrar partidas que você terminou. Veja quais em <code>/stats games</code>.
 
 top-unnamed = 🎭 Anônimo
 top-title = 🏆 <b>{ $scope } · { $period }</b>

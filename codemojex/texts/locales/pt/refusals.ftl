@@ -91,7 +91,7 @@ refused-not-filling =
 refused-bad-position = Não existe a posição “{ $position }”. Escolha de 1 a { $places }, assim: <code>/pin 3 🍌</code>.
 refused-not-one-symbol = Fixe um emoji por vez, assim: <code>/pin 3 🍌</code>. Você mandou { $count }.
 refused-not-on-keyboard = Esta partida não usa { $shown }.
-refused-pin-taken = Você já fixou { $symbol } na posição { $position }. Mande /unpin { $position } primeiro.
+refused-pin-taken = Você já fixou { $symbol } na posição { $position }. Mande <code>/unpin { $position }</code> primeiro.
 
 ## Other commands
 

@@ -100,14 +100,15 @@ privacy =
 
     É só isso, e não compartilho com ninguém. Os outros jogadores veem seu nome nas partidas e nos grupos em que você joga, e seus amigos também veem como você se saiu no enigma do dia. Seu nome só aparece no ranking global se você ativar isso em /settings.
 
-    Baixar seus dados: /privacy export
-    Apagar seus dados: /privacy forget
+    Baixar seus dados: <code>/privacy export</code>
+    Apagar seus dados: <code>/privacy forget</code>
     Os dados apagados podem continuar nos backups até que outros mais novos os substituam.
 privacy-ask =
     ⚠️ <b>Apagar seus dados?</b>
     Isso apaga seu nome, ajustes, amigos, sequência e colocações no ranking, torna anônimos seus palpites antigos e encerra qualquer partida solo em andamento. Não dá para desfazer.
 
     Para confirmar, toque no botão ou mande <code>/privacy forget yes</code>.
+privacy-button-export = Baixar meus dados
 privacy-button-forget = Apagar dados
 privacy-button-keep = Manter dados
 privacy-kept = Nada foi apagado.

@@ -54,7 +54,7 @@ played-newer = ◀ Новее
 played-older = Старее ▶
 played-back = ◀ Назад
 replay = 🎬 <b>{ $about }</b>
-replay-none = Я показываю только твои законченные игры. Их список: /stats games.
+replay-none = Я показываю только твои законченные игры. Их список: <code>/stats games</code>.
 
 top-unnamed = 🎭 Аноним
 top-title = 🏆 <b>{ $scope } · { $period }</b>

@@ -97,7 +97,7 @@ refused-not-filling =
 refused-bad-position = Места «{ $position }» в коде нет. Выбери от 1 до { $places }, например <code>/pin 3 🍌</code>.
 refused-not-one-symbol = Закрепляй по одному эмодзи, например <code>/pin 3 🍌</code>. Сейчас их { $count }.
 refused-not-on-keyboard = В этой игре нет { $shown }.
-refused-pin-taken = { $symbol } уже закреплено на месте { $position }. Сначала отправь /unpin { $position }.
+refused-pin-taken = { $symbol } уже закреплено на месте { $position }. Сначала отправь <code>/unpin { $position }</code>.
 
 ## Другие команды
 
