@@ -31,6 +31,7 @@ if TYPE_CHECKING:
 _GAME_KEY: pytest.StashKey[Game] = pytest.StashKey()
 _HAS_FAILED_KEY: pytest.StashKey[bool] = pytest.StashKey()
 _LOG_TAIL_LINES = 30
+_UNFIRED_TITLE = "faults that never fired"
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -113,12 +114,37 @@ async def game(
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Add the transcript and the end of the log to the report of a failed test."""
+    """Note a test's faults that never fired. End the report of a failure with the log and then the transcript."""
     report = yield
     if report.failed:
         item.stash[_HAS_FAILED_KEY] = True
-        if _GAME_KEY in item.stash:
-            game = item.stash[_GAME_KEY]
-            report.sections.append(("what was said", str(game.transcript)))
-            report.sections.append(("the end of the log", "\n".join(game.log.lines[-_LOG_TAIL_LINES:])))
+    game = item.stash.get(_GAME_KEY, None)
+    if game is None:
+        return report
+    wants_full_log = item.config.getoption("log_level", None) is not None
+    if item.stash.get(_HAS_FAILED_KEY, False):
+        # pytest would print the teardown's log after the transcript.
+        hidden = "Captured log teardown" if wants_full_log else "Captured log"
+        report.sections = [section for section in report.sections if not section[0].startswith(hidden)]
+    if report.when == "call" and (unfired := game.telegram.faults.unfired()):
+        report.sections.append((_UNFIRED_TITLE, "\n".join(unfired)))
+    if report.failed:
+        if not wants_full_log:
+            debug_lines = set(game.log.at_least("debug"))
+            lines = [line for line in game.log.lines if line not in debug_lines]
+            report.sections.append(("the end of the log", "\n".join(lines[-_LOG_TAIL_LINES:])))
+        report.sections.append(("what was said", str(game.transcript)))
     return report
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    """List the passed tests' faults that never fired. A warning would fail those tests under ``-W error``."""
+    lines = [
+        f"{report.nodeid}: {line}"
+        for report in terminalreporter.stats.get("passed", ())
+        for _, text in report.get_sections(_UNFIRED_TITLE)
+        for line in text.splitlines()
+    ]
+    if lines:
+        terminalreporter.section(_UNFIRED_TITLE, yellow=True)
+        terminalreporter.line("\n".join(lines))

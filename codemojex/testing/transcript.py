@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from codemojex.local.telegram import Event, EventKind
+from codemojex.texts.widths import shown_label
 
 _EVENT_LABELS = {
     EventKind.MESSAGE: "",
@@ -57,5 +58,8 @@ def _describe_service_message(event: Event) -> str:
 
 
 def _format_buttons(event: Event) -> str:
+    """Return the buttons as a phone shows them, with a label cut if it is too long for its row."""
     rows = [] if event.message is None else event.message.keyboard
-    return "".join(_INDENT + " ".join(f"[{button['text']}]" for button in row) for row in rows)
+    return "".join(
+        _INDENT + " ".join(f"[{shown_label(button['text'], len(row))}]" for button in row) for row in rows
+    )

@@ -176,3 +176,48 @@ async def test_transcript_names_people_and_groups_from_the_first_line(game):
     lines = str(game.transcript).splitlines()
     assert lines[0] == "Fruit | Bo #1: (codemojex joined)"
     assert lines[-1] == "Fruit | Cy #3: (Cy joined)"
+
+
+@pytest.mark.slow
+def test_a_fault_that_never_fired_is_reported_without_failing_the_test(tmp_path):
+    flow = """
+    async def test_unfired(game):
+        game.telegram.fail_next("sendMessage", 429)
+        await (await game.person("Ada")).says("/new")
+
+    async def test_fired(game):
+        game.telegram.fail_next("sendMessage", status=403, times=9)
+        await (await game.person("Ada")).says("/new")
+    """
+
+    result = run(tmp_path, re.sub(r"^ {4}", "", flow, flags=re.MULTILINE), "-W", "error")
+
+    assert result.returncode == 0, result.stdout
+    summary = result.stdout.partition("faults that never fired")[2]
+    assert "test_unfired: no sendMessage request for chat 429" in summary
+    assert "status=429" in summary
+    assert "test_fired" not in summary
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("options", "has_debug_log"), [((), False), (("--log-level", "DEBUG"), True)])
+def test_a_failure_ends_with_the_transcript_and_has_the_debug_log_only_on_request(
+    tmp_path, options, has_debug_log
+):
+    flow = """
+    import logging
+
+    async def test_it(game, caplog):
+        logging.getLogger("mine").debug("a" + " detail")
+        logging.getLogger("mine").warning("a" + " surprise")
+        await (await game.person("Ada")).says("/new")
+        assert len(caplog.records) < 2
+    """
+
+    result = run(tmp_path, re.sub(r"^ {4}", "", flow, flags=re.MULTILINE), "--tb=short", *options)
+
+    sections = re.findall(r"^-+ (.+?) -+$", result.stdout, re.MULTILINE)
+    logs = result.stdout.partition(f" {sections[0]} ")[2]
+    assert sections[-1] == "what was said"
+    assert logs.count("a surprise") == 1
+    assert ("a detail" in logs) is has_debug_log

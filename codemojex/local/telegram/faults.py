@@ -83,6 +83,19 @@ class Faults:
         """Remove all pending faults."""
         self._faults.clear()
 
+    def unfired(self) -> list[str]:
+        """Describe each pending fault that no request has matched."""
+        lines = []
+        for fault in self._faults:
+            if not fault.hits:
+                line = f"no {fault.method or 'Bot API'} request"
+                if fault.chat_id is not None:
+                    line += f" for chat {fault.chat_id}"
+                if fault.chat_id in range(400, 600):
+                    line += f"; if that is an HTTP status, pass status={fault.chat_id}"
+                lines.append(line)
+        return lines
+
     def next(self, method: str, chat_id: Any) -> Fault | None:
         """Return the first fault that matches this request, if any, and count one use of it."""
         if not self._faults:
