@@ -101,12 +101,14 @@ local function write_marker(row, result)
 end
 
 -- Write the `completed` markers for deleted rows. Copying the first marker, with its time to live, is three times as
--- fast as writing each one.
+-- fast as writing each one, but an account or a server may refuse COPY.
 local function write_markers(deleted)
   local first, try_call = deleted[1], redis.pcall
-  if write_marker(first) then
-    for i = 2, #deleted do
-      try_call('COPY', first, deleted[i])
+  local can_copy = write_marker(first)
+  for i = 2, #deleted do
+    can_copy = can_copy and try_call('COPY', first, deleted[i]) == 1
+    if not can_copy then
+      write_marker(deleted[i])
     end
   end
 end

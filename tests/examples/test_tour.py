@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.support import accounts
+
 
 @pytest.fixture(autouse=True)
 def interruptible():
@@ -17,9 +19,24 @@ def interruptible():
     signal.signal(signal.SIGINT, previous_handler)
 
 
-def start_tour(folder):
+RESTRICTED_TOUR = """
+import runpy, sys, emq
+from emq.embedded.server import EmbeddedServer
+
+async def start_restricted(folder, start=EmbeddedServer.start):
+    server = await start(folder)
+    async with emq.connect(server.url) as conn:
+        await conn.command("ACL", "SETUSER", "default", *sys.argv[1:])
+    return server
+
+EmbeddedServer.start = start_restricted
+runpy.run_module("examples.tour")
+"""
+
+
+def start_tour(folder, *words):
     return subprocess.Popen(
-        [sys.executable, "-u", "-m", "examples.tour"],
+        [sys.executable, "-u", *(words or ("-m", "examples.tour"))],
         cwd=Path(__file__).parents[2],
         env=os.environ | {"TMPDIR": str(folder), "WORKER_BATCH": "not a number"},
         stdout=subprocess.PIPE,
@@ -40,6 +57,17 @@ def test_the_tour_ends_with_every_guess_scored_once(short_folder):
     assert "100 of the 120 jobs arrived" in output
     for outcome in ("100 duplicate, 20 enqueued", "100 refused", "221 completed jobs, 221 scores"):
         assert outcome in output
+
+
+@pytest.mark.parametrize("account", [accounts.GAME, accounts.EARLIER], ids=["current", "earlier"])
+def test_every_resent_guess_is_a_duplicate_under_the_manual_s_account(short_folder, account):
+    rules = account.partition(">PASSWORD")[2].split()
+    with start_tour(short_folder, "-c", RESTRICTED_TOUR, *rules) as tour:
+        verdicts = next((line for line in tour.stdout if "duplicate" in line), "")
+        os.killpg(tour.pid, signal.SIGINT)
+        _, errors = tour.communicate()
+
+    assert "100 duplicate, 20 enqueued" in verdicts, errors
 
 
 @pytest.mark.parametrize("step", ["1.", "2.", "5."])

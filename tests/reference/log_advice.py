@@ -154,7 +154,9 @@ ADVICE = {
     "emq.outbox.failed": (
         "Restore the database or the queue server, as the error says. Committed jobs stay in the table."
     ),
-    "emq.outbox.lost": "Normal after a restart or failover. Otherwise, give each queue server its own table.",
+    "emq.outbox.lost": (
+        "After a restart or failover, pause again what was paused. Otherwise, give each queue server its own table."
+    ),
     "emq.outbox.no_receipts": "Add `~emq:receipts:*` to the account's ACL.",
     "emq.outbox.refused": "Correct the cause in the message, or delete the job's row in `emq_outbox`.",
     "emq.outbox.several_binds": "Pass the connection that writes the job's data, as the message shows.",
@@ -212,6 +214,7 @@ ADVICE = {
     "emq.worker.left_unsettled": "Check the queue server. These jobs may run again, although they finished.",
     "emq.worker.loop_blocked": "Make the task a plain `def`, or move the blocking call to a thread.",
     "emq.worker.option_failed": "Make the option's function return a positive integer for every job.",
+    "emq.worker.permissions_missing": "Extend the account's ACL as the message says, and restart the worker.",
     "emq.worker.policy_failed": "Make `job_policy` return a `JobPolicy` or `None` for every job.",
     "emq.worker.progress_dropped": _ERROR,
     "emq.worker.settle_refused": f"{_REFUSED} The job may run again.",

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import shlex
 import uuid
 from collections.abc import Iterator
 from pathlib import Path
@@ -14,22 +13,19 @@ from sqlalchemy import make_url
 
 import emq
 from codemojex.testing.servers import conninfo
+from tests.support import accounts
 from tests.support.servers import ServerProcess
 from tests.system.deployment import Deployment
 from tests.system.messages import HARD_GAME_STARTED
 
 PAGE = (Path(__file__).parents[2] / "docs/operating/deploy.md").read_text("utf-8")
-ACCOUNT, ROLE = re.findall(
-    r"```(?:sql)?\n(.*?)```", PAGE.partition("## Least-privilege accounts")[2], re.DOTALL
-)[:2]
+ROLE = re.findall(r"```sql\n(.*?)```", PAGE.partition("## Least-privilege accounts")[2], re.DOTALL)[0]
 
 
 @pytest.fixture
 def queue_url(own_real_server: ServerProcess, queue: str) -> str:
     """The queue server's URL, for the account from the guide."""
-    words = re.sub(r"\{cm([.a-z]*)\}", rf"{{{queue}\1}}", ACCOUNT)
-    assert own_real_server.command(*shlex.split(words)) == b"+OK\r\n"
-    return f"unix://codemojex:PASSWORD@{own_real_server.socket_path}?db=0"
+    return accounts.create(own_real_server, accounts.GAME, queue=queue)
 
 
 @pytest.fixture
@@ -77,7 +73,7 @@ async def test_game_and_commands_run_with_least_privilege_accounts(
         assert {words: tool.wait(60) for words, tool in tools.items()} == dict.fromkeys(tools, 0)
         assert up.stop() == 0
         await _run_one_job(queue_url, names["NOTIFY_QUEUE"])
-        refused = re.findall(rb"object\r\n\$\d+\r\n(\S+)", own_real_server.command("ACL", "LOG"))
-        assert set(refused) <= {b"info", b"config|get"}, "only doctor's optional commands may be refused"
+        refused = accounts.refusals(own_real_server)
+        assert refused <= {"info", "config|get"}, "only doctor's optional commands may be refused"
     finally:
         await deployment.close()

@@ -25,6 +25,7 @@ from ...results import Refused
 from ..running.dispatcher import Dispatcher
 from ..running.tally import LastRun, TaskTally
 from .declarer import Declarer
+from .permissions import warn_of_refused_commands
 
 NEWS_INTERVAL_S = 3.0
 QUIET_INTERVAL_S = 15.0
@@ -80,10 +81,12 @@ class Heartbeat:
 
     async def run(self, connect: Callable[[], Awaitable[Queue]]) -> None:
         """Run on the keeper's thread until cancelled. ``connect`` returns the queue on the keeper's connection."""
-        due_at = -math.inf
+        due_at, knows_permissions = -math.inf, False
         while True:
             now = time.monotonic()
             try:
+                if not knows_permissions:
+                    knows_permissions = await warn_of_refused_commands(await connect())
                 if now >= due_at:
                     checks = self._declarer.checks
                     are_in_force = await self._send(await connect(), checks)

@@ -25,6 +25,7 @@ from emq.queue.lane_sweep import LaneSweep
 from emq.queue.repeats import Repeats
 from emq.queue.search import Search
 from emq.scripts import folder
+from emq.worker.upkeep import permissions
 
 VERBS = sorted(path.stem for path in folder().glob("*.lua"))
 ID = "JOB0KHTOWnGLuA"
@@ -252,6 +253,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
         [b"uu"],
         lambda jobs, _: Receipts(jobs._conn).check([Row(1, ID, "cm", 0, 0, "")] * 2),
     ),
+    ("permissions", "permissions.refused_commands", [], lambda jobs, _: permissions.refused_commands(jobs)),
     ("resume", "Admin.resume", 1, lambda _, admin: admin.resume()),
     ("lease_node", "NodeKeeper.keep", 1, lambda jobs, _: NodeKeeper(jobs._conn.run).keep()),
 ]

@@ -21,6 +21,7 @@ from emq.queue.lane_sweep import LaneSweep
 from emq.queue.repeats import Repeats
 from emq.queue.search import Search
 from emq.scripts import folder, script
+from emq.worker.upkeep import permissions
 from tests.emq.core.script_calls import COROUTINES, GROUP, ID, VERBS, Call, Recorder, header, script_file_text
 
 pytestmark = pytest.mark.slow
@@ -126,7 +127,7 @@ def test_every_shared_block_is_used() -> None:
 OWNERS = {
     owner.__name__: owner
     for owner in (emq.Queue, emq.Lanes, Admin, DeadLetters, Flows, LaneSweep, NodeKeeper, Previews, Repeats)
-} | {"journal": journal, "tick": tick, "Receipts": Receipts, "Search": Search}
+} | {"journal": journal, "permissions": permissions, "tick": tick, "Receipts": Receipts, "Search": Search}
 
 
 @pytest.mark.parametrize(
