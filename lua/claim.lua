@@ -24,8 +24,9 @@ ARGV   1 lease      int     ms from now
        6 vacates    int     1 if the caller also reports the end of a cancelled job's handler (see vacate.lua); else 0
        7 marks      int     1 if the caller also marks single attempts before it starts them (see start.lua); else 0
        8 ranks      string  the namespace of the groups that stand for priorities, or ''
+       9 generation string  the value of that field of `meta` when the caller declared its limits, or ''
 BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit permits; the review's fields; holder
-       meta         hash    `paused` stops claims; `rate`, and `lane_rates` if any lane has a rate limit
+       meta         hash    `paused` stops claims; `rate`; `lane_rates` if any lane has a rate limit; `generation`
        g:<group>:pending zset waiting jobs of a lane
        paused       set     paused groups
        groups       set     groups whose lane has jobs
@@ -48,9 +49,10 @@ REPLY  {id, payload, terms ...}  the jobs served, lanes first
        {ms}                 none served: a rate limit allows the next job in ms
        n                    none served after n misses (0: no job is waiting; 1000 or more: call again)
        EMQARG               lease, size, source or bytes is malformed
+       EMQSTATE             the server has lost the caller's limits; nothing was claimed
 ]]
 local pending, ring, active, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
-local lease, size, source, review, bytes, vacates, marks, ranks = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7], ARGV[8]
+local lease, size, source, review, bytes, vacates, marks, ranks, generation = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7], ARGV[8], ARGV[9]
 
 -- include: number
 -- include: branded
@@ -76,6 +78,9 @@ for i = 1, #settings, 2 do
 end
 if settings.paused then
   return {}
+end
+if (generation or '') ~= '' and generation ~= settings.generation then
+  return redis.error_reply('EMQSTATE the server has lost the declared limits: declare them again')
 end
 redis.call('ZCARD', active) -- fail on a wrong type before any write
 -- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.

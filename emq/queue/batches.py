@@ -218,6 +218,7 @@ async def claim_from(
     vacates: bool = False,
     marks: bool = False,
     ranks: str = "",
+    generation: str = "",
 ) -> tuple[list[Claim], int | None]:
     """Claim up to ``size`` jobs, and return them with the milliseconds until a rate limit allows more, or ``None``.
 
@@ -237,7 +238,7 @@ async def claim_from(
         slice_size = min(size - len(claims), CLAIM_SLICE[source])
         args = (lease_ms, slice_size, source, int(review), max_bytes or 0, int(vacates), int(marks), ranks)
         try:
-            new_claims, wait_ms = await _claim_slice(conn, keys, args, lease_ms)
+            new_claims, wait_ms = await _claim_slice(conn, keys, (*args, generation), lease_ms)
         except EmqError:
             if not claims:
                 raise

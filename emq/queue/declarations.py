@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import secrets
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, TypeAlias
@@ -140,6 +141,8 @@ class Declarations:
         checks: lets a heartbeat renew the declarations in place of :meth:`sync`. It is empty while other workers
             declare more, because only a sync withdraws their settings.
         schedules: the declared repeats.
+        generation: a random value that was in the queue before the limits and rates were applied, or empty. A claim
+            that passes it is refused if the server has lost them since, so that no restored job can come first.
     """
 
     def __init__(
@@ -152,6 +155,7 @@ class Declarations:
         self._adopts = adopts
         self._has_synced = False
         self.checks: Sequence[Entry] = ()
+        self.generation = ""
         self.schedules: list[Schedule] = [each for each in declared if isinstance(each, Schedule)]
 
     def without_schedules(self) -> Declarations:
@@ -166,8 +170,9 @@ class Declarations:
             ServerRefused, NotSent, Uncertain: some may be missing. It is safe to retry the call.
         """
         self.checks = ()
+        generation = await self._read_generation() if len(self.schedules) < len(self._declared) else ""
         await asyncio.gather(*map(self._renew, self._declared.values()))
-        self._has_synced = True
+        self._has_synced, self.generation = True, generation
         if others := await self._names() - self._declared.keys():
             await asyncio.gather(*map(self._withdraw_if_expired, others))
             return
@@ -175,6 +180,12 @@ class Declarations:
         for name, declaration in self._declared.items():
             checks += [_renewal(name, str(declaration)), *declaration.checks()]
         self.checks = checks
+
+    async def _read_generation(self) -> str:
+        meta = self._keys.meta
+        commands = [("HSETNX", meta, "generation", secrets.token_hex(8)), ("HGET", meta, "generation")]
+        _, generation = await self._queue.conn.pipeline(commands)
+        return (checked(generation) or b"").decode()
 
     async def _renew(self, declaration: Declaration) -> None:
         conn, key, setting = self._queue.conn, self._keys.declared + declaration.name, str(declaration)

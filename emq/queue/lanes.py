@@ -325,6 +325,7 @@ class Lanes(QueueBase):
         vacates: bool = False,
         marks: bool = False,
         ranks: str = "",
+        _generation: str = "",
     ) -> tuple[list[Claim], int | None]:
         """Like :meth:`claim_any`, but also return the milliseconds until a rate limit allows a claim, or ``None``.
 
@@ -341,6 +342,7 @@ class Lanes(QueueBase):
                 an expired lease without that mark does not dead-letter it. This implies ``vacates``.
             ranks: a namespace. Take the jobs of the lane ``emq.group(ranks, n)`` before those of any lower n, from 100
                 to -100. All other jobs rank as 0.
+            _generation: for emq's own worker, which must not claim after the server has lost its limits.
 
         Source: lua/claim.lua
         """
@@ -359,6 +361,7 @@ class Lanes(QueueBase):
             vacates or marks,
             marks,
             DJANGO_RANKS if first == "priority" else ranks,
+            _generation,
         )
 
     async def pause(self, group: str) -> bool:

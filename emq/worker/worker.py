@@ -16,7 +16,7 @@ from ..compat.calls import argument_aliases
 from ..compat.connectors import accepts_connector
 from ..connection.connector import Connector
 from ..durations import Milliseconds
-from ..errors import Closed, EmqError, MalformedArgument, Uncertain
+from ..errors import Closed, EmqError, MalformedArgument, Uncertain, WrongState
 from ..queue.events import EventPublisher
 from ..queue.jobs import Queue
 from ..queue.validation import non_negative_ms
@@ -426,6 +426,7 @@ class Worker:
                     max_bytes=self._dispatcher.prefetch.claim_bytes,
                     marks=True,
                     ranks=self._workload.ranks,
+                    _generation=self._declarer.generation,
                 )
             )
             # Shield the claim, so that an interrupted worker can still read the reply and release the claimed jobs.
@@ -433,6 +434,9 @@ class Worker:
             self._claiming = None
         except Closed:
             raise
+        except WrongState:
+            self._declarer.note_loss()
+            return True
         except Exception as error:  # an error here must not stop the worker
             self._claim_reply_lost |= isinstance(error, Uncertain)
             await self._retries.pause(self._retries.failed("claiming", error))

@@ -36,6 +36,7 @@ class Declarer:
         self._declarations = declarations
         self._retries = retries
         self._known_failures = 0
+        self._are_lost = False
         self._renewed_at = 0.0
         self._is_due = asyncio.Event()
         self.ready: asyncio.Event = asyncio.Event()
@@ -44,8 +45,18 @@ class Declarer:
 
     @property
     def is_stale(self) -> bool:
-        """Whether a connection has failed since the last sync, so that the server may have lost the declarations."""
-        return self._declarations is not None and self._known_failures != self._retries.connection_failures
+        """Whether the server may have lost the declarations: a claim has said so, or a connection has failed."""
+        has_failed = self._known_failures != self._retries.connection_failures
+        return self._declarations is not None and (self._are_lost or has_failed)
+
+    @property
+    def generation(self) -> str:
+        """What the next claim must find in the queue, if anything."""
+        return self._declarations.generation if self._declarations else ""
+
+    def note_loss(self) -> None:
+        """Note that a claim did not find :attr:`generation`."""
+        self._are_lost = True
 
     @property
     def checks(self) -> Sequence[Entry]:
@@ -79,6 +90,8 @@ class Declarer:
                 await self._retries.pause(self._retries.failed("declaring", error))
                 continue
             except Exception as error:  # a full server must not keep a worker from draining it
+                if self._are_lost:
+                    self._declarations.generation = ""
                 self._declarations.log.warning(
                     "cannot update the schedules and limits of %s; retrying in %g s: %s",
                     self._queue,
@@ -87,7 +100,7 @@ class Declarer:
                     extra={"event_key": "emq.declarations.sync_failed"},
                 )
             self._retries.succeeded("declaring")
-            self._known_failures = failures
+            self._known_failures, self._are_lost = failures, False
             self.ready.set()
             await self._wait_until_due()
 
