@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
 from datetime import timedelta
 
 import pytest
 
 import emq
-from emq.queue.declarations import Declarations, Limit, Rate, tasks_of_lanes
+from emq.queue.declarations import Declarations, Limit, Rate, Schedule, tasks_of_lanes
+from emq.queue.repeat_copies import RepeatCopies
+from emq.queue.repeats import Repeats
 from emq.testing import run_until_empty
 from emq.worker.upkeep import declarer
 from tests.emq.runtime.conftest import until_idle
@@ -181,6 +184,70 @@ async def test_a_limit_holds_from_the_first_claim_after_the_server_has_lost_its_
             await until(lambda: limits)
 
     assert limits == [[b"1"]]
+
+
+@pytest.mark.slow
+async def test_a_worker_drains_a_server_that_has_lost_its_limits_and_is_full(own_real_server, caplog):
+    async with emq.connect(own_real_server.url) as conn:
+        jobs = conn.queue("partner")
+        app = app_with(jobs, limit=1)
+        async with running(emq.Worker(jobs, emq.tasks(app))) as worker:
+            await until_idle(worker)
+            await jobs.admin.pause()
+            await app.tasks["work"].aenqueue()
+            own_real_server.command("CONFIG", "SET", "maxmemory", "1")
+
+            await conn.command("DEL", emq.Keyspace(jobs.name).meta)
+
+            await until(lambda: worker.stats.completed)
+    assert records(caplog, "emq.declarations.sync_failed")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "schedule", [{"cron": "0 9 29 2 *"}, {"every_ms": DAY_MS, "overlap": False}], ids=["cron", "interval"]
+)
+async def test_an_occurrence_during_a_loss_fires_once_whichever_step_comes_first(own_real_server, schedule):
+    async with emq.connect(own_real_server.url) as conn:
+        for steps in sorted(set(itertools.permutations(["declare", "restore", "restore", "fire"]))):
+            jobs = conn.queue("-".join(steps))
+            declarations = Declarations(jobs, [Schedule("report", "", None, **schedule)])
+            await declarations.sync()
+            keys, copies = emq.Keyspace(jobs.name), [RepeatCopies(conn, jobs.name) for _ in range(2)]
+            await conn.command("ZADD", keys.cron if "cron" in schedule else keys.repeat, 1, "report")
+            for copy in copies:
+                await copy.sync()
+            await conn.command("FLUSHALL")
+
+            for step in (*steps, "fire"):
+                if step == "restore":
+                    await copies.pop().sync()
+                elif step == "declare":
+                    await declarations.sync()
+                elif await jobs.repeats.fire():
+                    await jobs.complete_many(await jobs.claim_batch(9))
+
+            assert (await jobs.counts()).completed == 1, steps
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("since", ["fired", "changed"])
+async def test_a_late_copy_does_not_rewind_a_schedule_that_has_moved_on(own_real_server, since):
+    async with emq.connect(own_real_server.url) as conn:
+        jobs, copies = conn.queue("reports"), RepeatCopies(conn, "reports")
+        await Declarations(jobs, [Schedule("report", "", None, every_ms=DAY_MS)]).sync()
+        await copies.sync()
+        await conn.command("FLUSHALL")
+        every_ms = DAY_MS if since == "fired" else 2 * DAY_MS
+        await Declarations(jobs, [Schedule("report", "", None, every_ms=every_ms)]).sync()
+        if since == "fired":
+            tomorrow_ms = (await jobs.repeats.browse())[0].next_ms
+            assert await Repeats(conn, jobs.name, clock=lambda: tomorrow_ms).fire()
+        before = await jobs.repeats.browse()
+
+        await copies.sync()
+
+        assert await jobs.repeats.browse() == before
 
 
 async def test_operators_see_the_age_and_the_task_of_a_lane_that_is_at_its_limit(jobs):
