@@ -11,7 +11,7 @@ import socket
 import threading
 from _thread import RLock  # gevent does not patch this lock, so code that holds it must not yield or block
 from collections import deque
-from collections.abc import Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from contextvars import Context, copy_context
 from typing import Any, Generic, TypeVar
 
@@ -95,10 +95,15 @@ class _Call(Generic[T]):
 
 
 class LoopThread:
-    """Runs coroutines for other threads, and opens a connector on first use."""
+    """Runs coroutines for other threads, and opens a connector on first use.
+
+    Attributes:
+        before_close: awaited before the running calls are cancelled. Each must end quickly, and must not raise.
+    """
 
     def __init__(self, connect: Callable[[], Coroutine[Any, Any, Connector]]) -> None:
         self.pid: int = os.getpid()
+        self.before_close: list[Callable[[LoopThread], Awaitable[None]]] = []
         self._connect = connect
         self._connecting: asyncio.Task[Connector] | None = None
         self._conn: Connector | None = None
@@ -243,6 +248,8 @@ class LoopThread:
 
     async def _serve(self) -> None:
         await self._close_requested.wait()
+        for finish in self.before_close:
+            await finish(self)
         if self._direct is not None:
             self._direct.close()
         await cancel_and_wait(*(task for task in asyncio.all_tasks() if task is not asyncio.current_task()))

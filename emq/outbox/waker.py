@@ -6,6 +6,7 @@ This only saves them the wait for their next poll. A commit hook does not prove 
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from collections.abc import Iterable
 from weakref import WeakKeyDictionary
 
@@ -21,6 +22,9 @@ PAUSE_S = 0.01
 
 RETRY_AFTER_S = 1.0
 
+CLOSE_TIMEOUT_S = 1.0
+"""How long a closing producer, or an exiting process, tries to send its last wakes."""
+
 _TOKEN_TTL_MS = 60_000
 
 
@@ -32,9 +36,11 @@ def wake_key(queue: str) -> str:
 class _Waker:
     """The wakes that a producer's thread has yet to send."""
 
-    def __init__(self) -> None:
+    def __init__(self, thread: LoopThread) -> None:
         self.queues: set[str] = set()
         self.task: asyncio.Task[None] | None = None
+        self._sending: list[str] = []
+        thread.before_close.append(self._send_last)
 
     def start(self, thread: LoopThread, delay_s: float) -> None:
         if delay_s:
@@ -45,17 +51,29 @@ class _Waker:
     async def _send(self, thread: LoopThread) -> None:
         try:
             while self.queues:
-                keys, pause_s = [wake_key(self.queues.pop()) for _ in range(len(self.queues))], PAUSE_S
-                steps = (("LPUSH", 1), ("LTRIM", 0, 0), ("PEXPIRE", _TOKEN_TTL_MS))
-                try:
-                    await (await thread.conn()).pipeline(
-                        [(verb, key, *args) for key in keys for verb, *args in steps]
-                    )
-                except EmqError:
-                    pause_s = RETRY_AFTER_S
-                await asyncio.sleep(pause_s)
+                self._sending = [self.queues.pop() for _ in range(len(self.queues))]
+                is_sent = await _push_tokens(thread, self._sending)
+                self._sending = []
+                await asyncio.sleep(PAUSE_S if is_sent else RETRY_AFTER_S)
         finally:
             self.task = None
+
+    async def _send_last(self, thread: LoopThread) -> None:
+        if queues := self.queues.union(self._sending):
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(CLOSE_TIMEOUT_S):
+                    await _push_tokens(thread, queues)
+
+
+async def _push_tokens(thread: LoopThread, queues: Iterable[str]) -> bool:
+    """Leave one token for each queue, and return whether the server has answered."""
+    steps = (("LPUSH", 1), ("LTRIM", 0, 0), ("PEXPIRE", _TOKEN_TTL_MS))
+    commands = [(verb, wake_key(queue), *args) for queue in queues for verb, *args in steps]
+    try:
+        await (await thread.conn()).pipeline(commands)
+    except EmqError:
+        return False
+    return True
 
 
 _wakers: WeakKeyDictionary[LoopThread, _Waker] = WeakKeyDictionary()
@@ -65,7 +83,7 @@ def wake(producer: Producer, queues: Iterable[str], delay_s: float = 0) -> None:
     """Wake a relay from the producer's thread. This neither waits nor raises."""
     try:
         thread = producer.line()
-        waker = _wakers.get(thread) or _wakers.setdefault(thread, _Waker())
+        waker = _wakers.get(thread) or _wakers.setdefault(thread, _Waker(thread))
         new_queues = set(queues) - waker.queues
         if new_queues or (waker.task is None and not delay_s):  # an immediate wake overtakes a delayed one
             waker.queues |= new_queues

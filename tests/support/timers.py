@@ -39,6 +39,7 @@ _DEADLINES = {
         "emq.nodes.RELEASE_TIMEOUT_S",
         "emq.outbox.database.CLOSE_TIMEOUT_S",
         "emq.outbox.relay.STOP_TIMEOUT_S",
+        "emq.outbox.waker.CLOSE_TIMEOUT_S",
         "emq.worker.running.dispatcher.CANCEL_TIMEOUT_S",
         "emq.worker.running.notes.MAX_WAIT_S",
         "emq.worker.upkeep.heartbeat.FINAL_TIMEOUT_S",
