@@ -5,6 +5,7 @@ An absent job may have been lost, or removed, or completed and forgotten. A rece
 same slot, so a server that has lost the job has lost the receipt too. An absent job with a receipt has therefore ended.
 
 A debounced id only looks completed. Its receipt names the job that took its payload, and it shares that job's fate.
+`followers` only brings the next check of such an id forward, so errors on that key are ignored.
 The fates are u (unfinished), p (a parent that awaits its children), e (ended) and a (absent, without a receipt).
 
 KEYS   1 receipts   hash    <id>:<row> -> the hour of its last check, and any job that it follows
@@ -21,7 +22,7 @@ local hour = ARGV[1]
 -- include: branded
 
 local FATES = { completed = 'e', cancelled = 'e', dead = 'e', awaiting_children = 'p' }
-local MAX_FOLLOWERS, FOLLOWERS_TTL_S = 1000, 86400
+local MAX_FOLLOWERS, FOLLOWERS_TTL_MS = 1000, 86400000
 
 local function read_job(id)
   local job = is_branded(id) and redis.pcall('HMGET', base .. 'job:' .. id, 'state', 'folded_into') or {}
@@ -47,8 +48,8 @@ for i = 1, #ARGV - 1 do
   local is_known = state or receipt
   if folded_into then
     followed, state, has_followers = folded_into, read_job(folded_into), true
-    redis.call('ZADD', followers, 0, followed .. id)
-    redis.call('EXPIRE', followers, FOLLOWERS_TTL_S)
+    redis.pcall('ZADD', followers, 0, followed .. id)
+    redis.pcall('PEXPIRE', followers, FOLLOWERS_TTL_MS)
   end
   fates[i] = state and (FATES[state] or 'u') or is_known and 'e' or 'a'
   local value = followed and hour .. ' ' .. followed or hour
@@ -56,7 +57,7 @@ for i = 1, #ARGV - 1 do
     writes[#writes + 1], writes[#writes + 2] = name, value
   end
   if has_followers and fates[i] == 'e' then
-    pop_followers(followed or id)
+    pcall(pop_followers, followed or id)
   end
 end
 if #writes > 0 then

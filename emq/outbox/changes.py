@@ -44,7 +44,7 @@ class Changes:
         if self.ended:
             table.delete([row.id for row in self.ended])
         losses = {
-            queue: table.update([row.id for row in rows], if_kept=True, sent_ms=None, due_ms=0, error=None)
+            queue: table.update([row.id for row in rows], if_kept=True, sent_ms=None, due_ms=0)
             for queue, rows in by_queue(self.lost).items()
         }
         table.commit()

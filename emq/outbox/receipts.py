@@ -12,7 +12,6 @@ from ..connection.connector import Connector
 from ..errors import EmqError, MalformedQueue, NotSent, ServerRefused
 from ..ids import unix_ms
 from ..keys import Keyspace
-from ..results import Refused
 from ..scripts import script
 from .rows import BATCH_ROWS, Row
 
@@ -29,7 +28,7 @@ class Fate(enum.StrEnum):
     AWAITS_CHILDREN = "p"
     ENDED = "e"
     ABSENT = "a"  # neither the job nor a receipt exists
-    UNKNOWN = "?"  # the server refuses receipts
+    UNKNOWN = "?"  # the account may not use receipts
 
 
 _FATES = {ord(fate): fate for fate in Fate}
@@ -51,7 +50,7 @@ class Receipts:
         """Return the fates of a queue's rows, and write a receipt for each job that exists.
 
         Raises:
-            EmqError: the queue's server is unavailable.
+            EmqError: the queue's server is unavailable, or fails to write the receipts.
 
         Source: lua/receipts.lua
         """
@@ -69,7 +68,7 @@ class Receipts:
         except MalformedQueue:  # sending the rows reports this
             return [Fate.ABSENT] * len(rows)
         except ServerRefused as error:
-            if isinstance(error, NotSent) or Refused(error.code, error.message).transient:
+            if isinstance(error, NotSent) or error.code != "NOPERM":
                 raise
             self._warn_of_refusal(queue, error)
             return [Fate.UNKNOWN] * len(rows)

@@ -17,7 +17,8 @@ from ..queue.validation import encode_payload
 TABLE_NAME = "emq_outbox"
 
 KEPT = ""
-"""The ``error`` of a row that has a receipt. The table's migration belongs to the user, so this has no column."""
+"""The ``error`` of a row whose job the queue has accepted and given a receipt. It stays if the server loses the job.
+The table's migration belongs to the user, so this has no column."""
 
 BATCH_ROWS = 1_000
 
@@ -60,14 +61,22 @@ class Row(NamedTuple):
         """Whether the row was sent and given a receipt."""
         return self.error == KEPT and self.sent_ms is not None
 
+    @property
+    def is_restored(self) -> bool:
+        """Whether the row waits to be sent again, because the server has lost its job."""
+        return self.error == KEPT and self.sent_ms is None
+
     def job(self, now_ms: int) -> Outgoing:
-        """Return the row's job. A delay counts from the call of ``enqueue``."""
+        """Return the row's job. A delay, and the ``ttl`` of a restored job, count from the call of ``enqueue``."""
         if not self.options:
             return Outgoing(self.queue, self.job_id, self.payload or "", _NO_OPTIONS)
         fields = json.loads(self.options)
         children, options = _nest(fields.pop("children", [])), SendOptions(**fields)
+        age_ms = max(0, now_ms - self.created_ms)
         if options.delay_ms:
-            options = replace(options, delay_ms=max(0, options.delay_ms - max(0, now_ms - self.created_ms)))
+            options = replace(options, delay_ms=max(0, options.delay_ms - age_ms))
+        if options.ttl_ms and options.debounce_ms is None and self.is_restored:
+            options = _with_key_aged(options, options.ttl_ms, age_ms)
         return Outgoing(self.queue, self.job_id, self.payload or "", options, children)
 
 
@@ -97,6 +106,13 @@ def new_row(job: Outgoing) -> dict[str, Any]:
         "created_ms": unix_ms(),
         "due_ms": 0,
     }
+
+
+def _with_key_aged(options: SendOptions, ttl_ms: int, age_ms: int) -> SendOptions:
+    """Keep a key for the rest of its ``ttl``. That is rounded down, because only equal ones can share a request."""
+    left_ms = ttl_ms - age_ms
+    left_ms -= left_ms % max(1, ttl_ms // 50)
+    return replace(options, ttl_ms=left_ms) if left_ms > 0 else replace(options, key=None, ttl_ms=None)
 
 
 def _flatten(children: Sequence[Any]) -> list[list[Any]]:

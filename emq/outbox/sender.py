@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from dataclasses import replace
 
 from ..connection.connector import Connector
 from ..connection.urls import Kind, parse_url
@@ -13,8 +14,9 @@ from ..queue.outgoing import Batch, Outgoing, send_batch
 from ..results import Refused, described
 from .changes import Changes
 from .database import Connection
+from .decisions import Action, decide, may_have_been_sent
 from .receipts import Fate, Receipts, by_queue
-from .rows import BATCH_ROWS, KEPT, KEPT_ID_MS, RESEND_AFTER_MS, RESEND_UNTIL_MS, Row
+from .rows import BATCH_ROWS, KEPT, KEPT_ID_MS, RESEND_AFTER_MS, Row
 from .store import Table
 
 BATCH_LARGE_CHARS = 8 << 20
@@ -68,12 +70,13 @@ class Sender:
                 await self._send(await self._check(rows))
             except (NotSent, Uncertain, ServerRefused) as error:
                 self.outage = error
-                if parse_url(self._conn.url).kind is not Kind.CLUSTER:
+                if not _is_cluster(self._conn):
                     break  # the rows keep their order
                 sent = {id for ids in self._changes.sent.values() for id in ids}
                 for row in set(rows) - set(self._changes.lost):  # they must not hold up the other nodes
                     if row.id not in sent:
-                        self._postpone(row, UNAVAILABLE_DELAY_MS, type(error).__name__)
+                        reason = KEPT if row.is_restored else type(error).__name__
+                        self._postpone(row, UNAVAILABLE_DELAY_MS, reason)
         self.losses = await self._database.run(lambda table: self._changes.record(table, unix_ms()))
         await self._receipts.forget(self._changes.ended)
 
@@ -84,27 +87,20 @@ class Sender:
 
     async def _check(self, rows: Sequence[Row]) -> list[Row]:
         """Ask about the rows that may have been sent before, and return those that must be sent now."""
-        changes, recent_ms = self._changes, self._changes.started_ms - RESEND_UNTIL_MS
-        # An old row may have been sent by a worker that died before recording it, and its id may have expired since.
-        asked = [row for row in rows if row.sent_ms is not None or row.created_ms < recent_ms]
-        settled = set()
-        for row, fate in zip(asked, await self._receipts.check(asked), strict=True):
-            if fate is Fate.ENDED:
-                changes.ended.append(row)
-            elif fate is Fate.UNFINISHED:
-                self._keep(row)
-            elif fate is Fate.ABSENT and row.is_kept:
-                changes.lost.append(row)  # sending it at once would race with a relay that has deleted it
-            elif fate is Fate.AWAITS_CHILDREN:
-                continue  # the slot of a child may have been lost, and a flow can be resent at any stage
-            elif row.is_kept:
-                self._keep(row)  # it has a receipt, which this relay may not read
-            elif row.sent_ms is None or row.sent_ms >= recent_ms:
-                continue
-            else:
-                changes.ended.append(row)
-            settled.add(row.id)
-        return [row for row in rows if row.id not in settled]
+        now_ms = self._changes.started_ms
+        asked = [row for row in rows if may_have_been_sent(row, now_ms)]
+        fates = await self._receipts.check(asked)
+        actions = {row.id: decide(row, fate, now_ms) for row, fate in zip(asked, fates, strict=True)}
+        to_send: list[Row] = []
+        handlers: dict[Action, Callable[[Row], None]] = {
+            Action.SEND: to_send.append,
+            Action.KEEP: self._keep,
+            Action.RESTORE: self._changes.lost.append,
+            Action.DELETE: self._changes.ended.append,
+        }
+        for row in rows:
+            handlers[actions.get(row.id, Action.SEND)](row)
+        return to_send
 
     async def _send(self, rows: Sequence[Row]) -> None:
         if any(row.payload is None for row in rows):
@@ -144,17 +140,23 @@ class Sender:
             for entry in jobs if len(jobs) > 1 else ():
                 await self._enqueue([entry])
             return
-        accepted, dropped, outage = [], set(), None
+        accepted, dropped, displaced, outage = [], set(), [], None
         for (row, job), verdict, holder in zip(jobs, *answers, strict=True):
-            if not isinstance(verdict, Refused):
-                accepted.append(row)
-                if holder != job.id and job.options.debounce_ms is None:
-                    dropped.add(row.id)
-            elif verdict.transient:
-                outage = ServerRefused(verdict.code, verdict.message)
+            is_key_taken = holder != job.id and job.options.debounce_ms is None
+            if isinstance(verdict, Refused):
+                if verdict.transient:
+                    outage = ServerRefused(verdict.code, verdict.message)
+                else:
+                    self._refuse(row, f"{verdict.code}: {verdict.message}")
+            elif is_key_taken and row.is_restored:  # it won its key before the loss, so it must still run
+                displaced.append((row, job._replace(options=replace(job.options, key=None, ttl_ms=None))))
             else:
-                self._refuse(row, f"{verdict.code}: {verdict.message}")
+                accepted.append(row)
+                if is_key_taken:
+                    dropped.add(row.id)
         await self._confirm(accepted, dropped)
+        if displaced:
+            await self._enqueue(displaced)
         if outage is not None:
             raise outage
 
@@ -200,3 +202,7 @@ class Sender:
             )
         self.refusal = f"job {row.job_id} cannot be sent to queue {row.queue:.128}; its row has the error"
         self._postpone(row, REFUSED_DELAY_MS, reason)
+
+
+def _is_cluster(conn: Connector) -> bool:
+    return parse_url(conn.url).kind is Kind.CLUSTER

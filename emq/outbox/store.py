@@ -104,7 +104,7 @@ class Table(Protocol):
         """Return the ids of each queue's first and last kept row. This reads the whole table."""
 
     def update(self, ids: Sequence[int], *, if_kept: bool = False, **values: object) -> int:
-        """Set columns of some rows, and return how many changed."""
+        """Set columns of some rows, and return how many changed. ``if_kept`` selects by `Row.is_kept`."""
 
     def delete(self, ids: Sequence[int]) -> None:
         """Delete some rows."""

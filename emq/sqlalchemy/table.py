@@ -86,15 +86,19 @@ class CoreTable:
         return [id for pair in self._execute(ends.group_by(c.queue)).all() for id in pair]
 
     def update(self, ids: Sequence[int], *, if_kept: bool = False, **values: object) -> int:
-        update = sa.update(self._table).where(self._among("id", ids)).values(values)
-        return self._execute(update.where(self._table.c.error == KEPT) if if_kept else update).rowcount
+        c, update = self._table.c, sa.update(self._table).where(self._among("id", ids)).values(values)
+        if if_kept:
+            update = update.where(c.error == KEPT, c.sent_ms.is_not(None))
+        return self._execute(update).rowcount
 
     def delete(self, ids: Sequence[int]) -> None:
         self._execute(sa.delete(self._table).where(self._among("id", ids)))
 
     def backlog(self, due_by_ms: int) -> Backlog:
         c = self._table.c
-        totals = sa.select(sa.func.count(), sa.func.min(c.created_ms), sa.func.count(c.error))
+        totals = sa.select(
+            sa.func.count(), sa.func.min(c.created_ms), sa.func.count(sa.func.nullif(c.error, KEPT))
+        )
         return Backlog._make(self._execute(totals.where(c.sent_ms.is_(None), c.due_ms <= due_by_ms)).one())
 
     def commit(self) -> None:
