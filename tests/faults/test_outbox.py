@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.faults.lengths import SEED
-from tests.faults.outbox.outages import CRASH_FAILOVER
+from tests.faults.outbox.outages import CRASH_FAILOVER, FLUSH
 from tests.faults.outbox.soak import soak
 
 
@@ -16,7 +16,7 @@ from tests.faults.outbox.soak import soak
 def test_only_committed_jobs_run_despite_kills_outages_and_failovers(
     database: str, short_folder: Path
 ) -> None:
-    report = soak(database, 30, SEED, short_folder)
+    report = soak(database, 60, SEED, short_folder)
 
     print(dict(report.totals))
     assert not report.violations, f"seed {SEED}; `make soak-outbox` keeps the journal and logs"
@@ -26,5 +26,9 @@ def test_only_committed_jobs_run_despite_kills_outages_and_failovers(
         "kills: before the commit",
         "kills: after the send",
         f"outages: {CRASH_FAILOVER}",
+        f"outages: {FLUSH}",
+        "runs under a rate",
+        "cancellations that must hold",
     ):
         assert report.totals[exercised], exercised
+    assert report.totals["runs that must not repeat"] > report.totals["runs"] / 10

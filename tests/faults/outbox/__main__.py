@@ -31,6 +31,10 @@ def expected_totals(database: str) -> list[str]:
         *(f"outages: {kind}" for kind in outages),
         "lost jobs that were restored",
         "runs that the next loss must not repeat",
+        "runs under a rate",
+        "jobs committed: key with a ttl",
+        "cancellations that must hold",
+        "cron times that must run once",
     ]
 
 

@@ -2,15 +2,18 @@
 
 A single-attempt job may start again only after the server has lost data. No job may start again if it finished, and
 the next five seconds brought no fault to its worker or the servers. The exception is a flow's child, after a loss.
+A job that has won its key must run, and none may finish minutes late.
 """
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from itertools import pairwise
 
+from emq.ids import parse
 from emq.worker.claiming.triage import LEASE_EXPIRED_REASON
 from emq.worker.settling.settler import INTERRUPTED_REASON
 from tests.faults.outbox.fleet import GRACE_S, LEASE_S
@@ -21,6 +24,12 @@ SAFE_AFTER_S = 5.0
 
 START_SLACK_S = 1.0
 """The time from the server's record of a start to the first line of the task."""
+
+LATE_AFTER_S = 120
+"""The longest fault is a pause of 75 s."""
+
+RATE = (8, 2)
+CRON_INTERVAL_S = 10
 
 
 @dataclass
@@ -48,6 +57,8 @@ class Checker:
         self._starts = _grouped(events["start"], "label")
         self._ends = _grouped(events["end"], "label")
         self._by_key = _grouped(events["job"], "key")
+        self._accepted = {event.id for event in events["accepted"]}
+        self._cancelling = {event.label for event in events["cancelling"]}
         self._committing_at = {event.transaction: event.at for event in events["committing"]}
         self._acknowledged = {event.transaction for event in events["committed"]}
         self._pauses = [
@@ -66,6 +77,9 @@ class Checker:
             self._check_fate(job)
             if job.label in self._orders:
                 self._check_committed(job)
+        self._check_cancellations()
+        self._check_rate()
+        self._check_schedule()
         for label in (self._starts.keys() | self._dead.keys()) - self._orders:
             self._violate(f"{label} reached a worker, but was not committed")
         for lookup in self._events["lookup"]:
@@ -104,8 +118,11 @@ class Checker:
             self._violate(f"{name} started before its delay had passed")
         if job.label in self._dead:
             self._check_dead(job, name)
-        elif job.label not in self._ends:
-            sharers = self._by_key[job.key] if job.key else []
+        elif job.label in self._ends:
+            self._check_lateness(job, name)
+        elif job.label not in self._cancelling:
+            has_won_key = job.id in self._accepted and job.shape != "debounce"
+            sharers = self._by_key[job.key] if job.key and not has_won_key else []
             if not starts and any(
                 other.label in self._ends or other.label in self._dead for other in sharers
             ):
@@ -127,17 +144,57 @@ class Checker:
             if self._effects[job.label] != 1:
                 self._violate(f"{name} had {self._effects[job.label]} effects")
 
+    def _check_lateness(self, job: Event, name: str) -> None:
+        late_s = self._ends[job.label][0].at - max(job.at + job.delay_s, self._committing_at[job.transaction])
+        totals = self._report.totals
+        totals["seconds that the latest job was late"] = max(
+            totals["seconds that the latest job was late"], round(late_s)
+        )
+        if late_s > LATE_AFTER_S:
+            self._violate(f"{name} finished {late_s:.0f} s after it was due")
+
+    def _check_cancellations(self) -> None:
+        for done in self._events["cancelled"]:
+            if not self._faults_between(done.began - START_SLACK_S, done.at + START_SLACK_S):
+                self._report.totals["cancellations that must hold"] += 1
+                if any(start.at > done.at + START_SLACK_S for start in self._starts.get(done.label, [])):
+                    self._violate(f"{done.label} started after it was cancelled at {done.at}")
+
+    def _check_rate(self) -> None:
+        """A fault can add one period's jobs: a loss resets the count, and a freeze delays the claimed jobs."""
+        jobs, period_s = RATE
+        labels = [job.label for job in self._events["job"] if job.is_metered]
+        times = sorted(start.at for label in labels for start in self._starts.get(label, []))
+        self._report.totals["runs under a rate"] = len(times)
+        for first, since in enumerate(times):
+            until = since + period_s - START_SLACK_S
+            count = bisect_left(times, until) - first
+            if count > jobs * (1 + len(self._faults_between(since - period_s, until))):
+                self._violate(f"{count} jobs with a rate of {jobs} started within a second from {since}")
+                return
+
+    def _check_schedule(self) -> None:
+        times = sorted(parse(id).unix_ms / 1_000 for id in {event.id for event in self._events["occurrence"]})
+        first, last = (int(self._events["end"][index].at) // CRON_INTERVAL_S for index in (0, -1))
+        for due in range((first + 1) * CRON_INTERVAL_S, last * CRON_INTERVAL_S, CRON_INTERVAL_S):
+            if not self._faults_between(due - SAFE_AFTER_S, due + SAFE_AFTER_S):
+                self._report.totals["cron times that must run once"] += 1
+                fired = [at for at in times if due <= at < due + CRON_INTERVAL_S]
+                if not fired or sum(at < due + SAFE_AFTER_S for at in fired) > 1:
+                    self._violate(f"the cron time {due} was fired at {fired}")
+
     def _check_finished(self, job: Event, name: str, starts: list[Event]) -> None:
         for end in self._ends.get(job.label, []):
             began, safe_at = (
                 next(s.at for s in starts if s.run == end.run) - START_SLACK_S,
                 end.at + SAFE_AFTER_S,
             )
-            is_disturbed = any(fault.began <= safe_at and began <= fault.at for fault in self._faults)
+            is_disturbed = bool(self._faults_between(began, safe_at))
             # After the grace period, a thread runs on, but its job is back in the queue.
             is_released = end.at > self._stops.get(end.pid, end.at) + GRACE_S
             if is_disturbed or is_released or self._exits.get(end.pid, safe_at) < safe_at:
                 continue
+            self._report.totals["runs that must not repeat"] += 1
             if not job.is_child and self._losses and end.at < self._losses[-1].began:
                 self._report.totals["runs that the next loss must not repeat"] += 1
             for start in starts:
@@ -156,6 +213,9 @@ class Checker:
             self._report.totals["dead letters: interrupted"] += 1
         else:
             self._report.totals["dead letters: marked as started, but never ran"] += 1
+
+    def _faults_between(self, since: float, until: float) -> list[Event]:
+        return [fault for fault in self._faults if fault.began <= until and since <= fault.at]
 
     def _was_disrupted(self, job: Event, died_at: float) -> bool:
         """Return whether the job's worker or the queue server failed between the job's start and its death."""

@@ -32,19 +32,21 @@ class Fleet:
     """The processes, each of which has a thread that restarts it.
 
     Args:
-        life_s: the average time before a process is killed or signalled.
+        lives_s: for each role, the average time before a process is killed or signalled.
 
     Attributes:
         producing: clear it to end the producers.
         harming: clear it to restart the workers without faults.
     """
 
-    def __init__(self, environment: Mapping[str, str], journal: Journal, seed: int, life_s: float) -> None:
+    def __init__(
+        self, environment: Mapping[str, str], journal: Journal, seed: int, lives_s: Mapping[str, float]
+    ) -> None:
         self.producing, self.harming, self._working = (threading.Event() for _ in range(3))
         self._environment = {**os.environ, **environment, "PYTHONPATH": str(ROOT)}
         self._journal = journal
         self._seed = seed
-        self._life_s = life_s
+        self._lives_s = lives_s
         self._lock = (
             threading.Lock()
         )  # an exit code can be read only once, and starting a program reads them all
@@ -77,7 +79,7 @@ class Fleet:
             else:
                 words = ("tests.faults.outbox.producer", f"{self._seed}.{index}.{life}")
             fault = next(faults) if self.harming.is_set() else ""
-            due = time.time() + 1 + rng.uniform(0.3, 1.7) * self._life_s
+            due = time.time() + 1 + rng.uniform(0.3, 1.7) * self._lives_s[role]
             process = self._start(name, words, fault, due)
             try:
                 self._watch(process, role, fault, due, self.harming if is_worker and fault else wanted, rng)
@@ -108,6 +110,7 @@ class Fleet:
     ) -> None:
         """Return when the process has ended, and record how."""
         signal_name, is_terminated = fault if fault.startswith("SIG") else None, False
+        life_s = self._lives_s[role]
         while self._code(process) is None and wanted.is_set() and not is_terminated:
             time.sleep(0.05)
             if signal_name and time.time() >= due:
@@ -115,12 +118,12 @@ class Fleet:
                 self._signal(process, signal.Signals[signal_name])
                 is_terminated = signal_name == "SIGTERM"
                 if signal_name == "SIGSTOP":
-                    is_long = self._life_s > 10 and rng.random() < 0.15
+                    is_long = life_s > 15 and rng.random() < 0.15
                     time.sleep(LONG_PAUSE_S if is_long else rng.uniform(0.5, 1.5 * LEASE_S))
                     self._signal(process, signal.SIGCONT)
                 self._journal.record("signal", role=role, name=signal_name, process=process.pid, began=began)
                 # A resumed process carries on for a while, so that it can act on what it knew before the pause.
-                signal_name, due = "SIGTERM" if signal_name == "SIGSTOP" else None, time.time() + self._life_s
+                signal_name, due = "SIGTERM" if signal_name == "SIGSTOP" else None, time.time() + life_s
         if not is_terminated:
             self._signal(process, signal.SIGTERM)
         deadline = time.monotonic() + STOP_WITHIN_S

@@ -36,7 +36,7 @@ class Outages:
 
     def run(self, until: float, gap_s: float) -> None:
         """Cause outages, on average ``gap_s`` apart, until this time."""
-        rng, coming = self._rng, [CRASH_FAILOVER, EMPTY_RESTART]
+        rng, coming = self._rng, [CRASH_FAILOVER, FLUSH, EMPTY_RESTART]
         kinds = [*LOSSES, *QUEUE_OUTAGES, *(DATABASE_OUTAGES if self._postgres else ())]
         while (due := time.time() + rng.uniform(0.5, 1.5) * gap_s) < until:
             time.sleep(max(0, due - time.time()))

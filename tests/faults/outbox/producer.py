@@ -12,10 +12,11 @@ from collections.abc import Callable
 import sqlalchemy as sa
 from sqlalchemy import orm
 
+import emq
 from emq.sqlalchemy import transactions
 from tests.faults.outbox.crashes import reach
 from tests.faults.outbox.database import orders, seats
-from tests.faults.outbox.shop import app, charge, engine, invoice, journal, notify
+from tests.faults.outbox.shop import app, charge, engine, invoice, journal, meter, notify
 
 TRANSACTIONS_PER_S = 10
 
@@ -37,7 +38,13 @@ SHAPES = {
     "debounce": 1,
     "batch": 1,
     "flow": 2,
+    "rate": 1,
+    "key with a ttl": 1,
+    "cancel": 1,
 }
+
+METERED_ROWS = 40
+"""The backlog that waits for its rate. Every loss then restores such jobs, among them several of one key."""
 
 
 class Transaction:
@@ -47,7 +54,9 @@ class Transaction:
         self._name = name
         self._handle = handle
         self._rng = rng
+        self._is_meter_full = _count_metered_rows() >= METERED_ROWS
         self._labels = (f"{name}.{number}" for number in itertools.count())
+        self._to_cancel: dict[str, emq.SyncTaskHandle] = {}
 
     def run(self, kind: str) -> None:
         handle = self._handle
@@ -76,9 +85,21 @@ class Transaction:
         handle.commit()
         journal.record("committed", transaction=self._name)
 
+    def cancel_jobs(self) -> None:
+        """Cancel the jobs that were meant for that, some before their rows are sent and some after."""
+        for label, handle in self._to_cancel.items():
+            time.sleep(self._rng.choice([0, 0.1]))
+            began = time.time()
+            journal.record("cancelling", label=label)
+            with contextlib.suppress(emq.EmqError):
+                handle.cancel()
+                journal.record("cancelled", label=label, began=began)
+
     def _enqueue(self, is_kept: bool) -> str:
         """Enqueue jobs of a random shape, and return the label of one."""
         rng, shape, labels = self._rng, _choose(self._rng, SHAPES), []
+        if shape in ("rate", "key with a ttl") and self._is_meter_full:
+            shape = "plain"
 
         def prepare(task, is_child=False, **options):
             labels.append(label := next(self._labels))
@@ -93,6 +114,7 @@ class Transaction:
                 is_kept=is_kept,
                 is_single=task is charge,
                 is_child=is_child,
+                is_metered=task is meter,
                 has_effect=task is invoice,
                 key=options.get("key"),
                 delay_s=options.get("delay", 0),
@@ -114,12 +136,26 @@ class Transaction:
             case "shared key" | "debounce":
                 for _ in range(2):
                     prepare(task, key=key, debounce=0.5 if shape == "debounce" else None).enqueue()
+            case "rate":
+                app.enqueue_many([prepare(meter) for _ in range(8)])
+            case "key with a ttl":
+                prepare(meter, key=f"minute {time.time() // 60}", ttl=0.5).enqueue()
+            case "cancel":
+                handle = prepare(task, delay=rng.uniform(1, 8)).enqueue()
+                if is_kept:
+                    self._to_cancel[labels[0]] = handle
             case "batch":
                 app.enqueue_many([prepare(rng.choice(tasks)) for _ in range(rng.randint(2, 5))])
             case "flow":
                 middle = prepare(invoice, is_child=True).after(prepare(notify, is_child=True))
                 prepare(notify).after(middle, prepare(charge, is_child=True), on_death="ignore").enqueue()
         return labels[0]
+
+
+def _count_metered_rows() -> int:
+    table = app.outbox.table
+    with engine.connect() as connection:
+        return connection.scalar(sa.select(sa.func.count()).where(table.c.payload.contains(meter.name)))
 
 
 def _choose(rng: random.Random, weights: dict[str, float]) -> str:
@@ -148,7 +184,8 @@ def main(seed: str) -> None:
         try:
             with rng.choice([engine.connect, lambda: orm.Session(engine)])() as handle:
                 journal.record("transaction", transaction=name, kind=kind)
-                Transaction(name, handle, rng).run(kind)
+                (transaction := Transaction(name, handle, rng)).run(kind)
+            transaction.cancel_jobs()
         except sa.exc.DBAPIError as error:
             journal.record("error", transaction=name, error=type(error.orig).__name__)
         time.sleep(max(0, began + rng.uniform(0, 2 / TRANSACTIONS_PER_S) - time.monotonic()))

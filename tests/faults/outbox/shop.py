@@ -12,6 +12,7 @@ import sqlalchemy as sa
 
 import emq
 from tests.faults.outbox import database
+from tests.faults.outbox.checks import CRON_INTERVAL_S, RATE
 from tests.faults.outbox.crashes import reach
 from tests.faults.outbox.journal import VARIABLE, Journal
 
@@ -68,3 +69,13 @@ def invoice(job: emq.SyncJob, label: str, seconds: float) -> None:
 @app.task(queue="billing", attempts=1)
 def charge(label: str, seconds: float) -> None:
     _work(label, seconds)
+
+
+@app.task(queue="billing", attempts=20, backoff=0.2, rate=RATE)
+async def meter(label: str, seconds: float) -> None:
+    journal.record("end", label=label, run=_start(label))
+
+
+@app.task(queue="billing", attempts=20, cron=f"*/{CRON_INTERVAL_S} * * * * *")
+async def report(job: emq.HeldJob) -> None:
+    journal.record("occurrence", id=job.id)

@@ -59,13 +59,14 @@ def soak(kind: str, seconds: float, seed: int, folder: Path) -> Report:
                     found.append(f"the queue {queue.name} has receipts")
             return found
 
-        # A short run has its faults closer together, so that it still has most kinds.
         environment = {VARIABLE: str(journal.path), database.VARIABLE: url, "REDIS_URL": group.url}
-        fleet = Fleet(environment, journal, seed, life_s=min(20, seconds / 10))
+        # A fault excuses the runs of the five seconds before it, so only the producers' come faster in a short run.
+        lives_s = {"producer": min(20, seconds / 10), "worker": min(20, seconds / 4)}
+        fleet = Fleet(environment, journal, seed, lives_s)
         with fleet.running():
             eventually(lambda: bool(journal.read()["end"]))
             outages = Outages(group, postgres, journal, seed)
-            outages.run(until=time.time() + seconds, gap_s=min(15, seconds / 25))
+            outages.run(until=time.time() + seconds, gap_s=min(15, seconds / 4))
             fleet.producing.clear()
             engine.dispose()
             _wait_until(lambda: not select(table.c.id), 30)

@@ -6,6 +6,7 @@ import re
 
 from emq.outbox import receipts, relay, sender
 from emq.outbox.changes import Changes
+from emq.outbox.rows import KEPT
 from tests.faults.outbox.crashes import reach
 from tests.faults.outbox.shop import app, journal
 
@@ -18,10 +19,12 @@ _take, _send_batch, _check, _record = (
     Changes.record,
 )
 _recorded_deaths = set()
+_keyed_jobs = {}  # by row
 
 
 def take(self, table):
     if rows := _take(self, table):
+        _keyed_jobs.update((row.id, row.job_id) for row in rows if '"key"' in (row.options or ""))
         reach("after taking rows")
     return rows
 
@@ -61,6 +64,8 @@ def record(changes, table, now_ms):
         if changes.ended:
             reach("before the deletion's commit")
         type(table).commit(table)
+        for row in _keyed_jobs.keys() & changes.sent.get(KEPT, ()):
+            journal.record("accepted", id=_keyed_jobs[row])
         if changes.ended:
             reach("after the deletion's commit")
 
