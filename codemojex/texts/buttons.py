@@ -5,14 +5,18 @@ Pressing a command button is subject to the same permission checks as typing the
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from typing import Any
 from urllib.parse import quote, urlencode
 
 from codemojex.texts.markup import Html, to_plain_text
+from codemojex.texts.widths import label_fits
 
 MAX_CALLBACK_BYTES = 64  # Telegram's limit on callback data
+_MAX_COLUMNS = 6
 
+Row = Sequence[dict[str, Any]]
 Menu = tuple[Html, dict[str, Any]]
 """A message with its ``reply_markup``."""
 
@@ -41,17 +45,22 @@ def share_url(text: str, link: str) -> str:
 
 
 def arrange_in_rows(buttons: Sequence[tuple[str, str]]) -> list[Sequence[tuple[str, str]]]:
-    """Arrange buttons in rows, with as many columns as their labels allow on a phone."""
-    longest_label_length = max((len(to_plain_text(label)) for label, _ in buttons), default=0)
-    columns = next(
-        (columns for columns, max_length in _MAX_LABEL_LENGTHS.items() if longest_label_length <= max_length),
-        1,
-    )
+    """Arrange buttons in a grid, with as many columns as their labels allow on a phone."""
+    columns = _MAX_COLUMNS
+    while columns > 1 and not all(label_fits(to_plain_text(label), columns) for label, _ in buttons):
+        columns -= 1
+    if buttons:  # balance the rows: five buttons make three and two, not four and one
+        columns = math.ceil(len(buttons) / math.ceil(len(buttons) / columns))
     return [buttons[start : start + columns] for start in range(0, len(buttons), columns)]
 
 
-# Maps a number of columns to the longest label that fits.
-_MAX_LABEL_LENGTHS = {6: 5, 5: 7, 4: 9, 3: 13, 2: 19}
+def split_to_fit(row: Row) -> list[Row]:
+    """Split a row of a ``reply_markup`` until no label is cut on a phone. The buttons keep their order."""
+    if len(row) == 1 or all(label_fits(button["text"], len(row)) for button in row):
+        return [row]
+    # In an odd row, the first button gets more room, unless the other split needs fewer rows.
+    middles = dict.fromkeys((len(row) // 2, (len(row) + 1) // 2))
+    return min((split_to_fit(row[:middle]) + split_to_fit(row[middle:]) for middle in middles), key=len)
 
 
 def _button(label: str, command: str) -> dict[str, str]:

@@ -42,7 +42,7 @@ def _group_rows(language: Language, view: CardView) -> Rows:
 
 
 def _player_rows(language: Language, view: CardView) -> Rows:
-    """Return a player's emoji keys, followed by a row with the "Last guess", "Hint" and "More" buttons."""
+    """Return a player's emoji keys, followed by the "Last guess", "Hint" and "More" buttons."""
     game, pinned_symbols = view.game, [symbol for symbol in view.fixed_slots if symbol]
     is_full = len(view.draft) + len(pinned_symbols) >= game.places
     markup = key_rows(

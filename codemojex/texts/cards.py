@@ -21,9 +21,17 @@ from codemojex.texts import boards, options, scores, symbols
 from codemojex.texts.card_keys import keys
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.marks import describe_marks, format_counts, mark_row
-from codemojex.texts.markup import Html, collapsed_quote, fits_in_message, looks_blank, short_name
+from codemojex.texts.markup import (
+    Html,
+    collapsed_quote,
+    fits_in_message,
+    looks_blank,
+    short_name,
+    to_plain_text,
+)
 from codemojex.texts.results import render_points_bar
 from codemojex.texts.tutorial import tip
+from codemojex.texts.widths import LINE_WIDTH, text_width
 
 PAGE_SIZE = 12
 """The number of guesses on a group's card. The card shows more if that is needed to include all new results."""
@@ -133,21 +141,30 @@ def _header(language: Language, view: CardView, now: datetime) -> Html:
             parts.append(say("result-left", guesses_left) if guesses_left > 0 else say("result-none-left"))
         if game.closes_at is not None:
             parts.append(say("card-until", time=language.deadline(game.closes_at, now)))
-    lines = [_SEPARATOR.join(parts), *_daily_goals(language, view)]
+    lines = [*_join_in_lines(parts), *_join_in_lines(_daily_goals(language, view))]
     if view.playing and view.day_closes_at is not None and view.day_closes_at - now <= _COUNTDOWN:
         time_left = language.time_left(int(view.day_closes_at.timestamp()), int(now.timestamp()))
         lines.append(say("card-closes", left=time_left))
     return rows(*lines)
 
 
-def _daily_goals(language: Language, view: CardView) -> list[str]:
-    """Return a line with the player's streak and the friend to beat, if they have either."""
+def _join_in_lines(parts: Sequence[str]) -> list[str]:
+    """Join a heading's parts, starting a new line where a phone would otherwise wrap in the middle of one."""
+    lines = list(parts[:1])
+    for part in parts[1:]:
+        joined = f"{lines[-1]}{_SEPARATOR}{part}"
+        lines[-1:] = [joined] if text_width(to_plain_text(joined)) <= LINE_WIDTH else [lines[-1], part]
+    return lines
+
+
+def _daily_goals(language: Language, view: CardView) -> list[Html]:
+    """Return the player's streak and the friend to beat, if they have either."""
     parts = [language.say("card-streak", view.streak)] if view.streak else []
     if (friend := view.friend_to_beat) is not None:
         name = name_for_list(language, friend.contact.name, friend.contact.player_id)
         result = scores.in_words(language, friend.result.guesses, friend.result.hints)
         parts.append(language.say("card-to-beat", name=name, result=result))
-    return [_SEPARATOR.join(parts)] if parts else []
+    return parts
 
 
 def _title(language: Language, view: CardView) -> Html:

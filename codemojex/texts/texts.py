@@ -12,6 +12,7 @@ from codemojex.play.outbox import kinds, payloads
 from codemojex.play.people.languages import SCREEN_READER_SUFFIX, language_for
 from codemojex.texts import app_buttons, coach, daily, endings, friends, refusals, reminders, results
 from codemojex.texts.boards import BoardTexts
+from codemojex.texts.buttons import split_to_fit
 from codemojex.texts.cards import CardTexts
 from codemojex.texts.challenges import ChallengeTexts
 from codemojex.texts.coach import CoachTexts
@@ -137,16 +138,21 @@ class Texts(
     def adapt_buttons(
         self, markup: dict[str, Any] | None, app_url: str | None = None
     ) -> dict[str, Any] | None:
-        """Adapt a ``reply_markup`` for a screen reader if the reader uses one, or else for the Mini App.
+        """Adapt a ``reply_markup`` for a screen reader if the reader uses one, or else for the Mini App and a phone.
+
+        A screen reader speaks a label whole even if it is cut, so its rows are never split.
 
         Args:
             app_url: the app's address, if this chat can open it; see `app_buttons.prefer_app`.
         """
         if self._screen_reader is not None:
             return self._screen_reader.buttons(markup)
-        if app_url is None or markup is None or "inline_keyboard" not in markup:
+        if markup is None or "inline_keyboard" not in markup:
             return markup
-        return app_buttons.prefer_app(self._language, markup, app_url)
+        if app_url is not None:
+            markup = app_buttons.prefer_app(self._language, markup, app_url)
+        rows = [part for row in markup["inline_keyboard"] for part in split_to_fit(row)]
+        return {**markup, "inline_keyboard": rows}
 
     def open_app_button(self, app_url: str | None, payload: str) -> dict[str, Any] | None:
         """Return a button that follows a deep link's ``payload`` in the Mini App; None if there is no app."""

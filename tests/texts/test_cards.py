@@ -10,6 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.local.telegram.entities import parse_html
 from codemojex.play.lifecycle.votes import Vote
@@ -18,6 +19,7 @@ from codemojex.play.views.cards import CardView
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.cards import MAX_FEED_LINES
 from codemojex.texts.markup import count_entities, fits_in_message, short_name
+from codemojex.texts.widths import LINE_WIDTH, text_width
 from tests.texts import makers
 from tests.texts.makers import visible_text
 
@@ -45,7 +47,8 @@ def test_a_solo_card_has_a_status_line_and_a_row_for_each_guess() -> None:
     text = card_text(makers.card(makers.game(minutes=15), *guesses, draft=("🍎",)), minutes=3)
 
     assert text == (
-        "🔐 Hard level · 9 guesses left · ⏳ until 12:15 UTC\n"
+        "🔐 Hard level · 9 guesses left\n"
+        "⏳ until 12:15 UTC\n"
         "\n"
         f"{GUESS} ▰▰▰▱▱ 420\n"
         f"{GUESS} ▰▰▰▰▱ 560\n"
@@ -54,6 +57,19 @@ def test_a_solo_card_has_a_status_line_and_a_row_for_each_guess() -> None:
         "\n"
         "🎯 Your guess: 🍎⬜⬜⬜⬜⬜"
     )
+
+
+@pytest.mark.parametrize("code", LANGUAGES)
+@pytest.mark.parametrize(
+    "kind", [{}, {"day": "2026-09-30", "streak": 12}, {"code": "K7QP3M"}, {"challenge": True}]
+)
+def test_no_line_of_a_heading_wraps_on_a_phone(code: str, kind: dict[str, object]) -> None:
+    for level in Level:
+        view = makers.card(makers.game(level=level, minutes=15), **kind)
+
+        heading = visible_text(texts_in(code).card(view, makers.NOON).text).partition("\n\n")[0]
+
+        assert [line for line in heading.splitlines() if text_width(line) > LINE_WIDTH] == []
 
 
 def test_a_group_card_shows_the_time_standings_guesses_and_instructions() -> None:

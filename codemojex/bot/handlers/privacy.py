@@ -43,7 +43,9 @@ def privacy_(turn: Turn) -> None:
         case ["forget", *_]:
             turn.show(*_prompt(turn))
         case _:
-            requests = [(turn.texts.say(f"privacy-button-{kind}"), f"/privacy {kind}") for kind in RequestKind]
+            requests = [
+                (turn.texts.say(f"privacy-button-{kind}"), f"/privacy {kind}") for kind in RequestKind
+            ]
             turn.reply(turn.texts.privacy(), menu(requests))
 
 
