@@ -39,7 +39,7 @@ SHAPES = {
     "batch": 1,
     "flow": 2,
     "rate": 1,
-    "key with a ttl": 1,
+    "key with a ttl": 2,
     "cancel": 1,
 }
 
@@ -98,7 +98,7 @@ class Transaction:
     def _enqueue(self, is_kept: bool) -> str:
         """Enqueue jobs of a random shape, and return the label of one."""
         rng, shape, labels = self._rng, _choose(self._rng, SHAPES), []
-        if shape in ("rate", "key with a ttl") and self._is_meter_full:
+        if shape == "rate" and self._is_meter_full:
             shape = "plain"
 
         def prepare(task, is_child=False, **options):
@@ -137,7 +137,7 @@ class Transaction:
                 for _ in range(2):
                     prepare(task, key=key, debounce=0.5 if shape == "debounce" else None).enqueue()
             case "rate":
-                app.enqueue_many([prepare(meter) for _ in range(8)])
+                app.enqueue_many([prepare(meter) for _ in range(20)])
             case "key with a ttl":
                 prepare(meter, key=f"minute {time.time() // 60}", ttl=0.5).enqueue()
             case "cancel":
