@@ -37,6 +37,7 @@ log = structlog.get_logger(__name__)
 
 MAX_TOKEN_LENGTH = 1_024
 
+_PICTURE = Path(__file__).parents[1] / "bot" / "profile_picture.png"
 _TOKEN_PATTERN = re.compile(r"[0-9]+:[A-Za-z0-9_-]+")
 _DEFAULT_RETENTION_DAYS = {"NOTICES_KEPT_DAYS": "14", "GAMES_KEPT_DAYS": "90", "POISON_KEPT_DAYS": "14"}
 
@@ -124,6 +125,9 @@ def init(
                 f"  DATABASE_URL={shlex.quote(previous_url)} codemojex{option} db copy TARGET_URL"
             )
         if ok:
+            echo(
+                f"\nTo give the bot a picture, send /setuserpic to @BotFather, and then this photo:\n  {_PICTURE}"
+            )
             echo(f"\nTo install the bot as a service, run this in this folder: codemojex{option} deploy")
             echo(f"To try it in this terminal first: codemojex{option} up")
     if not ok:

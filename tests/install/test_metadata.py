@@ -60,6 +60,11 @@ def test_the_wheel_contains_the_mini_apps_page(game_wheel):
         assert page | {"codemojex/miniapp/static/index.html"} <= set(archive.namelist())
 
 
+def test_the_wheel_contains_the_bots_picture(game_wheel):
+    with ZipFile(game_wheel) as archive:
+        assert archive.read("codemojex/bot/profile_picture.png").startswith(b"\x89PNG")
+
+
 def test_both_wheels_install_the_same_emq(game_wheel, emq_wheel):
     def checksums(wheel: Path) -> dict[str, int]:
         with ZipFile(wheel) as archive:

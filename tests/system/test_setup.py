@@ -51,6 +51,8 @@ async def test_init_needs_only_a_token(init, short_folder):
     assert file.stat().st_mode & 0o777 == 0o600
     assert f"TELEGRAM_TOKEN={token}\n" in file.read_text()
     assert (short_folder / "codemojex.sqlite3").exists()
+    picture = made.stdout.partition("/setuserpic")[2].splitlines()[1].strip()
+    assert (short_folder / picture).read_bytes().startswith(b"\x89PNG")
     assert made.stdout.endswith("codemojex up\n")
     assert token not in made.stdout + made.stderr
 
