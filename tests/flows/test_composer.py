@@ -237,3 +237,57 @@ async def test_forged_settings_and_privacy_buttons_are_refused_in_a_group(game):
     assert message_text("refused-admins-only") in answers[1]
     assert group.saw(message_text("refused-not-a-setting"))
     assert [each.player_id for each in await group.guessed()] == [group.bo.id]
+
+
+@pytest.mark.parametrize("text", [NEAR, f"/guess {NEAR}", "bacdef"])
+@pytest.mark.parametrize("in_group", [False, True])
+async def test_a_typed_guess_empties_the_draft_and_the_visible_buttons_still_work(game, text, in_group):
+    group = await game.group("Fruit", "Ada", "Bo")
+    ada = group.ada if in_group else group.ada.alone
+    await group.ada.says("/new")
+    await group.ada.alone.says("/new")
+    board = ada.chat.messages[-1]
+    for player in (group.ada, group.ada.alone, group.bo):
+        await player.presses("🍋")
+
+    await (ada.replies if in_group else ada.says)(text)
+
+    assert len(await ada.chat.guessed()) == 1
+    assert await ada.presses("🍉", on=board) == "🍉⬜⬜⬜⬜⬜"
+    for other_draft in (group.bo, group.ada.alone if in_group else group.ada):
+        assert await other_draft.presses("🍉") == "🍋🍉⬜⬜⬜⬜"
+
+
+async def test_a_typed_guess_leaves_pins_and_hints_in_the_draft(game):
+    ada = await game.person("Ada")
+    await ada.says("/new", "/hint")
+    spot = next(n for n, symbol in enumerate(await ada.presses("🗑"), 1) if symbol == "⬜")
+    await ada.says(f"/pin {spot} 🍉", "/board")
+    fixed_slots = await ada.presses("🗑")
+    await ada.presses("🍋")
+
+    await ada.guesses("🍈🍐🥝🍑🍒")
+
+    assert fixed_slots.count("⬜") == 4
+    assert fixed_slots in ada.last
+
+
+async def test_a_refused_guess_leaves_the_draft(game):
+    ada = await game.person("Ada")
+    await ada.says("/new", NEAR)
+    await ada.presses("🍋")
+
+    await ada.says(NEAR, NEAR[:3])
+
+    assert await ada.presses("🍉") == "🍋🍉⬜⬜⬜⬜"
+
+
+@pytest.mark.game(miniapp=True)
+async def test_a_guess_in_the_mini_app_empties_the_chats_draft(game):
+    ada = await game.person("Ada")
+    await ada.says("/new")
+    await ada.presses("🍋")
+
+    await (await ada.open_app()).guess(NEAR)
+
+    assert await ada.presses("🍉") == "🍉⬜⬜⬜⬜⬜"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
 from functools import cache
 from typing import NamedTuple
@@ -23,7 +23,7 @@ from sqlalchemy import (
 from codemojex.game.admission import EarlierGuess, TokenBucket
 from codemojex.store.engine import TryAgain
 from codemojex.store.records import fetch
-from codemojex.store.schema import AnySelect, UtcDateTime, games, guesses, players
+from codemojex.store.schema import AnySelect, UtcDateTime, drafts, games, guesses, players
 from codemojex.store.statements import in_list, rows_from_json, upsert
 
 Rows = Sequence[Mapping[str, object]]
@@ -39,6 +39,7 @@ class StoredState(NamedTuple):
         daily: the date of the daily puzzle that the player is playing.
         ordinal: the game's last ordinal, or 0.
         number: the player's last guess number in this game, or 0.
+        draft_id: the player's draft in this game, unless it is empty.
     """
 
     original: tuple[str, int, int] | None
@@ -47,6 +48,7 @@ class StoredState(NamedTuple):
     daily: str | None
     ordinal: int
     number: int
+    draft_id: int | None
 
 
 def stored_states(tx: Connection, submitted: Rows) -> list[StoredState]:
@@ -60,7 +62,9 @@ def stored_states(tx: Connection, submitted: Rows) -> list[StoredState]:
     for row in rows:
         original = originals[row.first] if row.first else None
         bucket = TokenBucket(row.pace_tokens, row.pace_at, row.pace_told)
-        states.append(StoredState(original, tried.get(row.tried), bucket, row.daily, row.ordinal, row.number))
+        states.append(
+            StoredState(original, tried.get(row.tried), bucket, row.daily, row.ordinal, row.number, row.draft)
+        )
     return states
 
 
@@ -92,6 +96,12 @@ def insert(tx: Connection, admitted: Rows, now: datetime) -> None:
             raise TryAgain("a message was admitted by another transaction")
 
 
+def clear_drafts(tx: Connection, ids: Collection[int]) -> None:
+    """Remove the symbols from these drafts. Their versions stay, so that the buttons on screen keep working."""
+    if ids:
+        tx.execute(_CLEAR_DRAFTS, {"ids": sorted(ids)})
+
+
 # These statements are built once, because on SQLite building one takes longer than running it.
 _LOOKUP_COLUMNS = ("game_id", "player_id", "chat_id", "message_id", "symbols")
 _INSERT_COLUMNS = (*_LOOKUP_COLUMNS, "id", "thread_id", "update_id", "ordinal", "number", "in_app")
@@ -113,6 +123,11 @@ def _stored_state_query(dialect: str) -> AnySelect:
     # Take the first match: older versions accepted repeated guesses, so there may be several.
     same_symbols_query = select(guesses.c.id).where(this_game, this_player, same_symbols)
     same_symbols_query = same_symbols_query.order_by(guesses.c.number).limit(1)
+    draft_query = select(drafts.c.id).where(
+        drafts.c.game_id == submission.game_id,
+        drafts.c.player_id == submission.player_id,
+        drafts.c.symbols != "",
+    )
     # Use subqueries instead of joins, because PostgreSQL estimates 100 input rows, and would scan all guesses to join
     # them.
     return (
@@ -121,6 +136,7 @@ def _stored_state_query(dialect: str) -> AnySelect:
         .add_columns(same_symbols_query.scalar_subquery().label("tried"))
         .add_columns(_max_or_zero(guesses.c.ordinal, this_game).label("ordinal"))
         .add_columns(_max_or_zero(guesses.c.number, this_game, this_player).label("number"))
+        .add_columns(draft_query.scalar_subquery().label("draft"))
         .join_from(players, submission.place.table, players.c.id == submission.player_id)
         .order_by(submission.place)
         .with_for_update(of=players, key_share=True)
@@ -130,6 +146,7 @@ def _stored_state_query(dialect: str) -> AnySelect:
 _SELECT_EARLIER_GUESSES = select(
     guesses.c.id, guesses.c.game_id, guesses.c.number, guesses.c.points, guesses.c.exact, guesses.c.misplaced
 ).where(in_list(guesses.c.id, "ids"))
+_CLEAR_DRAFTS = update(drafts).where(in_list(drafts.c.id, "ids")).values(symbols="")
 
 
 @cache

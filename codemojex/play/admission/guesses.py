@@ -52,7 +52,7 @@ class Guesses:
     tz: str = "UTC"
 
     def submit(self, game: GameView, player: Player, symbols: Sequence[str], source: Source) -> Receipt:
-        """Admit ``symbols`` as the player's next guess in ``game``.
+        """Admit ``symbols`` as the player's next guess in ``game``, and empty their draft.
 
         This is idempotent: submitting the same message again returns the original receipt, regardless of what has
         happened since.
@@ -118,6 +118,7 @@ class Guesses:
         if self.limits.per_second > 0:
             guess_queries.save_buckets(self.tx, state.buckets, self.now)
         guess_queries.insert(self.tx, admitted_rows, self.now)
+        guess_queries.clear_drafts(self.tx, state.draft_ids)
         return results
 
     admit = submit_many  # alias for the method's name in version 0.1.0
@@ -207,6 +208,7 @@ class _BatchState:
         solvers: the (game id, player id) pairs of players who have cracked a daily.
         cracks: the (game id, symbols) pairs of the submissions that crack a daily.
         buckets: the rate limit state, by player.
+        draft_ids: the drafts that an admitted guess has superseded.
     """
 
     games: Mapping[int, GameFacts]
@@ -217,6 +219,7 @@ class _BatchState:
     solvers: set[tuple[int, int]] = field(default_factory=set)
     cracks: set[tuple[int, str]] = field(default_factory=set)
     buckets: dict[int, TokenBucket] = field(default_factory=dict)
+    draft_ids: set[int] = field(default_factory=set)
 
     def facts(self, submission: Submission, stored: StoredState) -> AdmissionFacts:
         """Return the input for `judge`. This batch's guesses take precedence over the stored state."""
@@ -236,6 +239,8 @@ class _BatchState:
         self.earlier_guesses[*key, submission.symbols] = EarlierGuess(number)
         if (submission.game_id, submission.symbols) in self.cracks:
             self.solvers.add(key)
+        if stored.draft_id is not None:
+            self.draft_ids.add(stored.draft_id)
         return ordinal, number
 
 
