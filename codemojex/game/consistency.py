@@ -22,15 +22,22 @@ class Contradiction(NamedTuple):
 
 
 class DraftCheck(NamedTuple):
-    """The outcome of `check_draft`. ``contradiction`` is None if the draft fits every result."""
+    """The outcome of `check_draft`. ``contradiction`` is None if the draft fits every result.
+
+    If the draft ``repeats`` a guess, the contradiction is with that guess.
+    """
 
     contradiction: Contradiction | None
+    repeats: bool = False
 
 
 def check_draft(draft: Sequence[str], results: Sequence[VisibleResult]) -> DraftCheck | None:
     """Check a complete draft. Return None if no result is visible, as in blind mode."""
     if all(seen == Feedback() for _, seen in results):
         return None
+    for row, result in enumerate(results):
+        if list(result[0]) == list(draft) and (contradiction := find_contradiction(draft, [result])):
+            return DraftCheck(contradiction._replace(row=row), repeats=True)
     return DraftCheck(find_contradiction(draft, results))
 
 

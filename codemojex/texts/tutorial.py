@@ -16,7 +16,12 @@ def describe_check(language: Language, check: DraftCheck, *, by_number: bool = T
     """Say that a draft fits, or which guess it contradicts. A group's guesses have no numbers, so are spelled out."""
     if check.contradiction is None:
         return language.say("check-fits")
-    return _describe_contradiction(language, "check-draft", check.contradiction, by_number=by_number)
+    if not check.repeats:
+        return _describe_contradiction(language, "check-draft", check.contradiction, by_number=by_number)
+    key, seen = "check-tried" if by_number else "check-tried-group", check.contradiction.seen
+    if seen.misplaced is None:
+        return Html(f"{CONTRADICTION} {language.say(key)} {language.say('check-scored', seen=_score(seen))}")
+    return _describe_contradiction(language, key, check.contradiction, by_number=by_number)
 
 
 def _describe_contradiction(
@@ -52,6 +57,8 @@ def tip(language: Language, view: CardView) -> Html | None:
         return None
     if (check := view.draft_check) is not None:
         return describe_check(language, check)
+    if view.repeats_guess:  # in blind mode, or with the check off
+        return Html(f"🔁 {language.say('check-tried')}")
     offer = [language.say("guide-stuck")] if not view.hints and should_offer_hint(view.results) else []
     lesson, contradiction = _lesson(language, view), view.contradiction
     if contradiction is None:

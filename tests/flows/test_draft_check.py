@@ -150,6 +150,45 @@ async def test_the_code_gets_the_same_answer_as_any_other_draft_that_fits(game):
     assert answers[0] == answers[1]
 
 
+@pytest.mark.parametrize(
+    ("mode", "result"), [("pegs", f"From guess 1, {KEEP_4_MOVE_2}."), ("points", "It scored 560.")]
+)
+async def test_a_draft_that_repeats_a_guess_marks_that_guess(game, mode, result):
+    ada = await game.person("Ada")
+    await ada.says(f"/new {mode}")
+    await ada.guesses(SWAPPED, ROTATED, LAST_SWAPPED)
+
+    await ada.composes(SWAPPED)
+
+    assert f"{MARK} {message_text('check-tried')} {result}" in ada.last
+    assert marked_guesses(ada.last) == [SWAPPED]
+    assert len(await ada.chat.guessed()) == 3
+
+
+@pytest.mark.parametrize("commands", [["/new blind"], ["/settings check off", "/new"]])
+async def test_a_board_without_a_check_still_says_that_a_draft_was_tried(game, commands):
+    ada = await game.person("Ada")
+    await ada.says(*commands, SWAPPED, ROTATED)
+
+    await draft(ada, SWAPPED)
+    assert has_message(ada.last, "check-tried")
+    assert not is_checked(ada.last)
+
+    await ada.presses("🗑")
+    await draft(ada, LAST_SWAPPED)
+    assert not has_message(ada.last, "check-tried")
+
+
+async def test_a_groups_pop_up_says_that_someone_has_tried_the_draft(game):
+    group = await game.group("Fruit", "Ada", "Bo")
+    await group.ada.says("/new", SWAPPED, LAST_SWAPPED)
+
+    toast = await draft(group.bo, SWAPPED)
+
+    assert has_message(toast, "check-tried-group")
+    assert has_message(toast, "check-marks-symbols", symbols=SWAPPED)
+
+
 async def test_pins_complete_the_draft(game):
     ada = await game.person("Ada")
     await ada.says("/new")

@@ -49,6 +49,8 @@ def test_a_row_is_marked_exactly_when_the_draft_contradicts_a_visible_result(mod
 
         if mode is Mode.BLIND:
             assert (check, contradictions) == (None, [])
+        elif repeated := [each for each in contradictions if each.guess == draft]:
+            assert check == DraftCheck(repeated[0], repeats=True)
         else:
             assert check == DraftCheck(contradictions[-1] if contradictions else None)
         outcomes.add(bool(contradictions))

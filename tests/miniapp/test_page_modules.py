@@ -170,8 +170,8 @@ def random_board(rng: random.Random, mode: Mode) -> tuple[list[str], list[Visibl
         "hints": [],
         "hint_positions": [],
     }
-    near_miss = [secret[1], secret[0], *secret[2:]]
-    return rng.choice([secret, near_miss, rng.sample(keys, level.places)]), results, game
+    near_miss, first_guesses = [secret[1], secret[0], *secret[2:]], [guess for guess, _ in results[:1]]
+    return rng.choice([secret, near_miss, rng.sample(keys, level.places), *first_guesses]), results, game
 
 
 @pytest.mark.parametrize("mode", Mode)
@@ -202,6 +202,9 @@ async def test_the_board_marks_a_row_exactly_when_the_draft_contradicts_a_visibl
             return [[], ["✓", sentence]]
         if game["kind"] == "group":
             sentence = sentence.replace(f"guess {found.row + 1}", "the marked guess")
+            sentence = sentence.replace(
+                language("en").say("check-tried"), language("en").say("check-tried-group")
+            )
             sentence = sentence.replace(f"Guess {found.row + 1}", "The marked guess")
         return [[found.row], ["≠", sentence]]
 

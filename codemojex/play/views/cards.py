@@ -132,6 +132,12 @@ class CardView(NamedTuple):
         return None if draft is None else check_draft(draft, self.results)
 
     @property
+    def repeats_guess(self) -> bool:
+        """Whether the draft is complete, and would be refused because the player has tried it."""
+        draft = complete_draft(self.draft, self.fixed_slots)
+        return any(list(line.symbols) == draft for line in self.guesses)
+
+    @property
     def contradiction(self) -> Contradiction | None:
         """The row to mark: the one that rules out a complete draft, or else the last guess if that was typed."""
         if (check := self.draft_check) is not None:

@@ -4,7 +4,7 @@ import { dismissHintOffer, hideTips, offersHint } from "../actions/compose.js";
 import { t } from "../i18n.js";
 import { findContradiction, rescore } from "../logic/deduction.js";
 import { completed } from "../logic/draft.js";
-import { ownGuesses, scored } from "../logic/snapshots.js";
+import { findGuess, ownGuesses, scored } from "../logic/snapshots.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { explainResults } from "../wording.js";
@@ -22,8 +22,11 @@ export function checkDraft(rows) {
   const hasResult = rows.some(({ exact, points }) => exact !== null || points !== null);
   if (!hasResult || state.session?.checks_drafts === false) return {};
   const draft = completed(state.draft);
-  const marked = draft && findContradiction(draft, rows);
-  const reason = marked && [h("b", {}, t("check-draft")), ` ${explainContradiction(draft, marked)}`];
+  const earlier = draft && findGuess(rows, draft);
+  const tried = draft && earlier && findContradiction(draft, [earlier]);
+  const marked = tried || (draft && findContradiction(draft, rows));
+  const conclusion = !tried ? t("check-draft") : tried.number ? t("check-tried") : t("check-tried-group");
+  const reason = draft && marked && [h("b", {}, conclusion), ` ${explainContradiction(draft, marked)}`];
   const sign = h("b.sign", { "aria-hidden": true }, marked ? "≠" : "✓");
   const verdict = draft && [sign, h("span", {}, reason ?? t("check-fits"))];
   return { marked, line: h("p.check", { id: "draft-check", "aria-live": "polite" }, verdict) };
@@ -42,6 +45,7 @@ function explainContradiction(draft, row) {
   }
   const show = (/** @type {Score} */ { exact, points }) => String(points ?? exact);
   const [result, seen] = [show(rescore(draft, row)), show(row)];
+  if (findGuess([row], draft)) return t("check-scored", { seen });
   return number ? t("check-score", { number, result, seen }) : t("check-score-marked", { result, seen });
 }
 

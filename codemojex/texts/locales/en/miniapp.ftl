@@ -72,6 +72,8 @@ app-draft-ready = Ready to submit: { $names }
 # Results complete the sentence: "… would have scored 🟢1 🔶2, not 🟢0 🔶2". A group's guesses have no numbers.
 app-check-fits = This fits every result so far.
 app-check-draft = Can't be the code.
+app-check-tried = You already tried this.
+app-check-tried-group = This was already tried.
 app-check-marks = From guess { $number }, { $advice }.
 app-check-marks-marked = From the marked guess, { $advice }.
 app-check-keep-move = keep { $keep } in place and move { $move }
@@ -79,6 +81,7 @@ app-check-keep = keep { $keep } in place and replace the rest
 app-check-move = move { $move } and replace the rest
 app-check-move-all = move every emoji
 app-check-none = replace every emoji
+app-check-scored = It scored { $seen }.
 app-check-score = Guess { $number } would have scored { $result }, not { $seen }.
 app-check-score-marked = The marked guess would have scored { $result }, not { $seen }.
 app-draft-full = Every spot is filled. Tap a spot to replace it.
