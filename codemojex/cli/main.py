@@ -347,9 +347,9 @@ def play(
 ) -> None:
     """Play locally against a simulated Telegram. No token is needed.
 
-    In a terminal, it opens a chat. With --web, it serves a local page where several people can play in private chats,
-    in groups and in the Mini App. With piped input, it sends each line as a message, prints the replies, and exits
-    after the last one.
+    In a terminal, it opens a chat with a game ready; /quit leaves it. With --web, it serves a local page where several
+    people can play in private chats, in groups and in the Mini App. With piped input, it sends each line as a message,
+    prints the replies, and exits after the last one.
     """
     if sys.stderr.isatty():
         echo("Starting a game …", err=True)  # loading takes a few seconds on a slow machine

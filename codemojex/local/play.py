@@ -28,6 +28,7 @@ from codemojex.local.play_isolation import isolation_overrides
 from codemojex.local.play_options import GameSetup, PlayOptions, read_options
 from codemojex.local.telegram import Event, LocalTelegram, Options, Person
 from codemojex.local.terminal import ChatContext, Key, assign_letters, chat
+from codemojex.local.waiting_game import WaitingGame
 from codemojex.local.web import Listener, People, Site, Storage, Symbols
 from codemojex.local.web.listener import free_address
 from codemojex.monitoring.queries.backlog import has_pending_work
@@ -258,8 +259,13 @@ async def _run_terminal(
 ) -> int:
     """Run the terminal client for one person, interactively or on a pipe."""
     current_game = await CurrentGame.load(app, person, setup.defaults)
+    greeting, is_tty = await current_game.greeting(), sys.stdin.isatty() and sys.stdout.isatty()
+    waiting_game = WaitingGame(app, person)
     follow_task = asyncio.create_task(current_game.follow(person.events()))
     try:
+        if is_tty and not greeting:
+            await waiting_game.start()
+            await _wait_until_idle(telegram, app, current_game)
         with _downloads_folder(app.settings.home, ephemeral) as folder:
             return await chat(
                 person,
@@ -269,17 +275,19 @@ async def _run_terminal(
                     current_game.pins,
                     vocabulary().names,
                     current_game.words,
-                    await current_game.greeting(),
+                    greeting,
                     folder,
+                    waiting_game.make_way_for,
                 ),
                 choices=command_table().completions(),
                 stdin=sys.stdin,
                 stdout=sys.stdout,
-                tty=sys.stdin.isatty() and sys.stdout.isatty(),
+                tty=is_tty,
             )
     finally:
         follow_task.cancel()
         await asyncio.gather(follow_task, return_exceptions=True)
+        await waiting_game.discard()  # the next run may have other options
 
 
 async def _run_web_client(

@@ -85,7 +85,11 @@ class ConsoleTexts:
         """Return the description of each command of the bot and of the terminal, by name."""
         keys = language(DEFAULT).catalog.entries
         names = [key.removeprefix("command-") for key in keys if key.startswith("command-")]
-        return dict(describe_commands(self._language, names)) | {"press": self._say("terminal-command-press")}
+        own_commands = {
+            "press": self._say("terminal-command-press"),
+            "quit": self._say("terminal-command-quit"),
+        }
+        return dict(describe_commands(self._language, names)) | own_commands
 
     def symbol(self, char: str) -> str:
         """Return an emoji's name."""

@@ -8,6 +8,7 @@ import pty
 import stat
 import subprocess
 import sys
+from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -15,6 +16,7 @@ import pytest
 from codemojex.game.keyboards import THEMES
 from codemojex.play.daily.daily import local_day, theme_of
 from tests.support.commands import run_codemojex
+from tests.support.wording import has_message
 from tests.system.deployment import codemojex
 
 SECRET = "🍎🍌🍇🍓🍒🍍"
@@ -127,28 +129,58 @@ def test_language_follows_the_locale_until_it_is_set(short_folder, locale, greet
     assert "Type a guess or a command" in second.stdout
 
 
-def test_resumed_game_shows_its_guesses_and_pins(short_folder):
-    first = run_codemojex(*CLASSIC, home=short_folder, stdin=f"/new\n{NEAR}\n/pin 3 c\n")
-    assert first.returncode == 0, first.stderr
-
-    # Resume in a dumb terminal, and exit at the first prompt.
+def play_at_terminal(home, *lines: str, options: Sequence[str] = ("--secret", SECRET)) -> list[str]:
+    """Type lines at a dumb terminal, and then quit. Return the output before each prompt."""
     master, slave = pty.openpty()
     with subprocess.Popen(
-        [sys.executable, "-m", "codemojex.cli.main", "play", "--secret", SECRET],
-        env={**os.environ, "CODEMOJEX_HOME": str(short_folder), "TERM": "dumb", "LC_ALL": "C.UTF-8"},
-        cwd=short_folder,
+        [sys.executable, "-m", "codemojex.cli.main", "play", *options],
+        env={**os.environ, "CODEMOJEX_HOME": str(home), "TERM": "dumb", "LC_ALL": "C.UTF-8"},
+        cwd=home,
         stdin=slave,
         stdout=slave,
     ) as game:
         os.close(slave)
-        output = b""
-        while b"\n> " not in output:
-            output += os.read(master, 4096)
-        os.write(master, b"\x04")
+        outputs = []
+        for line in (*lines, "/quit"):
+            output = b""
+            while b"\n> " not in output:
+                output += os.read(master, 4096)
+            outputs.append(output.decode())
+            os.write(master, f"{line}\n".encode())
         assert game.wait(30) == 0
     os.close(master)
+    return outputs
 
-    greeted = output.decode()
+
+def test_a_board_is_waiting_at_a_terminal_and_is_kept_once_it_is_played(short_folder):
+    board, result = play_at_terminal(short_folder, "abcd", options=("--secret", "bacd"))
+    [resumed] = play_at_terminal(short_folder)
+
+    assert "10 guesses left" in board
+    assert not has_message(board, "guide-begin")  # the terminal has no keys to tap
+    assert "🟢2 🔶2" in result
+    assert "9 guesses left" in resumed
+
+
+def test_an_unplayed_waiting_board_gives_way_without_a_loss(short_folder):
+    play_at_terminal(short_folder, options=())
+    piped = run_codemojex("play", home=short_folder, stdin="abcd\n/quit\n")
+    _, hard, refusal = play_at_terminal(short_folder, "/new hard", "/new", options=())
+
+    assert has_message(piped.stdout, "refused-no-game")
+    assert "/giveup" in piped.stdout
+    assert "First level" not in piped.stdout
+    assert "Hard level · 12 guesses left" in hard
+    assert "gave up" not in hard
+    assert has_message(refusal, "refused-game-running-alone")
+
+
+def test_resumed_game_shows_its_guesses_and_pins(short_folder):
+    first = run_codemojex(*CLASSIC, home=short_folder, stdin=f"/new\n{NEAR}\n/pin 3 c\n")
+    assert first.returncode == 0, first.stderr
+
+    [greeted] = play_at_terminal(short_folder)
+
     assert f"1. {NEAR}  560/600" in greeted
     assert "11 guesses left" in greeted
     assert "Pinned: ⬜⬜🍇⬜⬜⬜" in greeted

@@ -20,6 +20,10 @@ from codemojex.texts.console import ConsoleTexts, console
 __all__ = ["ChatContext", "Key", "Keyboard", "Letters", "assign_letters", "chat"]
 
 
+async def _do_nothing(_: str) -> None:
+    pass
+
+
 @dataclass(frozen=True, slots=True)
 class ChatContext:
     """The game state and environment that the terminal client needs besides the chat.
@@ -30,6 +34,7 @@ class ChatContext:
         words: returns the terminal's texts in the current language.
         greeting: the status of the running game, or "" if there is none. It is not printed on a pipe.
         downloads: the folder for files that the bot sends. With None, files are not saved.
+        before_line: called with each line that is typed at a terminal, before it is handled.
     """
 
     pins: Callable[[], Slots] = unpinned
@@ -37,6 +42,7 @@ class ChatContext:
     words: Callable[[], ConsoleTexts] = console
     greeting: str = ""
     downloads: Path | None = None
+    before_line: Callable[[str], Awaitable[None]] = _do_nothing
 
 
 async def chat(
@@ -66,8 +72,10 @@ async def chat(
     letters = Letters(keyboard, context.pins, context.names, context.words)
     reader = InboxReader(person, letters, context.downloads, show_hints=tty)
     if tty and is_dumb_terminal():
-        return await run_dumb_terminal(person, settled, letters, reader, context.greeting, stdin, stdout)
+        return await run_dumb_terminal(
+            person, settled, letters, reader, context.greeting, context.before_line, stdin, stdout
+        )
     if tty:
-        screen = Screen(person, letters, reader, choices)
+        screen = Screen(person, letters, reader, choices, context.before_line)
         return await screen.run(settled, context.greeting, stdin, stdout)
     return await run_pipe(person, settled, letters, reader, stdin, stdout)

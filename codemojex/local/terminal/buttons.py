@@ -14,6 +14,7 @@ from codemojex.local.terminal.letters import Letters
 
 _PRESS_COMMAND_PATTERN = re.compile(r"/press(?:@\w+)?(?:\s+(\S.*?))?\s*", re.IGNORECASE)
 _BUTTON_NUMBER_PATTERN = re.compile(r"\s*([1-9][0-9]?)\s*")
+_QUIT_PATTERN = re.compile(r"\s*/?(?:quit|exit)\s*", re.IGNORECASE)
 
 # Buttons with this link are hidden: it opens Telegram's chat picker, and the terminal has only one chat.
 _SHARE_URL = "https://t.me/share/url"
@@ -147,6 +148,11 @@ MAX_MESSAGE_LENGTH = 4096
 _DEEP_LINK_PATTERN = re.compile(
     r"(?:/join(?:@\w+)?\s+)?(?:https?://)?(?:t|telegram)\.me/\w+\?start(?:app)?=([A-Za-z0-9_-]{1,64})"
 )
+
+
+def is_quit(line: str) -> bool:
+    """Return whether a line typed at a terminal asks to quit. On a pipe it is a message like any other."""
+    return _QUIT_PATTERN.fullmatch(line) is not None
 
 
 def explain_typo(line: str, letters: Letters, commands: Iterable[tuple[str, str]]) -> str | None:

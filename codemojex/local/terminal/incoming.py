@@ -38,6 +38,7 @@ def save_file(folder: Path, name: str, content: bytes) -> Path:
 
 
 _DEEP_LINK_PATTERN = re.compile(r"t\.me/\w+\?start=")
+_SUBMIT_KEY = "✅"
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,12 +124,16 @@ class InboxReader:
     def _visible_lines(self, message: Message) -> frozenset[int] | None:
         """Return the indexes of the lines to show, or None for all.
 
-        The line with the empty draft guess is hidden, because guesses are typed at the prompt.
+        Guesses are typed at the prompt, so a card's empty draft is hidden. On a terminal, so is its tip about the keys.
         """
         lines = message.text.split("\n")
         if not self.buttons.is_composer(message) or not any(map(is_empty_draft, lines)):
             return None
-        visible_indexes = [index for index, line in enumerate(lines) if not is_empty_draft(line)]
+        visible_indexes = [
+            index
+            for index, line in enumerate(lines)
+            if not (is_empty_draft(line) or (self._show_hints and _SUBMIT_KEY in line))
+        ]
         while visible_indexes and not lines[visible_indexes[-1]]:
             visible_indexes.pop()
         return frozenset(visible_indexes)

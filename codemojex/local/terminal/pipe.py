@@ -11,7 +11,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from typing import TextIO
 
 from codemojex.local.telegram import Person
-from codemojex.local.terminal.buttons import explain_typo, prepare, press, send
+from codemojex.local.terminal.buttons import explain_typo, is_quit, prepare, press, send
 from codemojex.local.terminal.incoming import InboxReader
 from codemojex.local.terminal.letters import Letters
 from codemojex.local.terminal.output import render_plain, sanitize
@@ -166,10 +166,11 @@ async def run_dumb_terminal(
     letters: Letters,
     reader: InboxReader,
     greeting: str,
+    before_line: Callable[[str], Awaitable[None]],
     stdin: TextIO,
     stdout: TextIO,
 ) -> int:
-    """Prompt for lines and print their replies. Return 0 on Ctrl-D, or 1 if the terminal is closed.
+    """Prompt for lines and print their replies. Return 0 on /quit or Ctrl-D, or 1 if the terminal is closed.
 
     Unprompted messages from the bot are printed after the next line, so that they never interrupt typing. An empty line
     sends nothing.
@@ -187,6 +188,9 @@ async def run_dumb_terminal(
         printer.write(legend.render())
         printer.print_prompt(_PROMPT)
         async for line in read_lines(stdin):
+            if is_quit(line):
+                break
+            await before_line(line)
             typo = explain_typo(line, letters, person.commands)
             remarks = [typo] if typo else await _submit_unless_blank(person, line, letters, reader)
             await settled()

@@ -24,7 +24,7 @@ from prompt_toolkit.styles import Style
 from prompt_toolkit.utils import get_cwidth
 
 from codemojex.local.telegram import EventKind, Person
-from codemojex.local.terminal.buttons import Press, explain_typo, prepare, press, send
+from codemojex.local.terminal.buttons import Press, explain_typo, is_quit, prepare, press, send
 from codemojex.local.terminal.incoming import InboxReader
 from codemojex.local.terminal.letters import Letters
 from codemojex.local.terminal.output import Output
@@ -144,18 +144,26 @@ _QUIT_WINDOW_S = 3.0
 class Screen:
     """The interactive terminal interface for one person's chat."""
 
-    def __init__(self, person: Person, letters: Letters, reader: InboxReader, choices: Choices) -> None:
+    def __init__(
+        self,
+        person: Person,
+        letters: Letters,
+        reader: InboxReader,
+        choices: Choices,
+        before_line: Callable[[str], Awaitable[None]],
+    ) -> None:
         self._person = person
         self._letters = letters
         self._reader = reader
         self._choices = choices
+        self._before_line = before_line
         self._help_pending = False
         self._quit_timer: asyncio.TimerHandle | None = None
 
     async def run(
         self, settled: Callable[[], Awaitable[None]], greeting: str, stdin: TextIO, stdout: TextIO
     ) -> int:
-        """Chat until Ctrl-D or a double Ctrl-C, then show any outstanding replies."""
+        """Chat until /quit, Ctrl-D or a double Ctrl-C, then show any outstanding replies."""
         with create_app_session(input=create_input(stdin), output=create_output(stdout)):
             output = get_app_session().output
             self._output = Output(self._letters, output.write_raw, lambda: output.get_size().columns)
@@ -183,6 +191,9 @@ class Screen:
                 return
             self._cancel_quit()
             for line in input_text.splitlines():
+                if is_quit(line):
+                    return
+                await self._before_line(line)
                 await self._submit_line(line)
 
     async def _submit_line(self, line: str) -> None:

@@ -77,7 +77,7 @@ def _colour_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
 async def test_the_screen_opens_with_a_welcome_and_the_first_step(echo: EchoBot, you: Person) -> None:
     async with running_chat(echo, you) as (terminal, _):
         assert english("terminal-welcome") in terminal.text
-        assert "Type /new to start" in terminal.text
+        assert "Guess with letters" in terminal.text
         assert "like abcdef" in terminal.text
         assert "a🍎 b🍌 c🍇 d🍓 e🍒 f🍍 g🥝 h🍋" in terminal.text
 
@@ -247,7 +247,7 @@ async def test_a_returning_player_sees_the_game_in_progress(echo: EchoBot, you: 
     )
     async with running_chat(echo, you, context=context) as (terminal, _):
         assert "You have a game in progress" in terminal.text
-        assert "Type /new to start" not in terminal.text
+        assert "Guess with letters" not in terminal.text
         assert "│ 1. 🍎🍌🍇🍓🍒🍍  420/600" in terminal.text
         assert "4 letters or emojis, or a command" in terminal.text
 
@@ -290,3 +290,12 @@ async def test_the_no_color_variable_disables_colours(
         await terminal.wait_for("you said hi")
 
         assert coloured.search(terminal.raw_output) is None
+
+
+@pytest.mark.parametrize("line", ["/quit", "/EXIT ", "quit"])
+async def test_quit_ends_the_chat_and_sends_nothing(echo: EchoBot, you: Person, line: str) -> None:
+    async with running_chat(echo, you) as (terminal, chat_task):
+        terminal.press(f"{line}\r")
+
+        assert await chat_task == 0
+        assert echo.received == []

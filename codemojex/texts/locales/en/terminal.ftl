@@ -2,10 +2,10 @@
 
 terminal-you = You
 terminal-welcome = Crack the secret emoji code! Each guess tells you how close you are.
-terminal-begin = Type /new to start. Guess with letters from the row below, like { $example }, and press Enter.
+terminal-begin = Guess with letters from the row below, like { $example }, and press Enter. /daily opens today's puzzle.
 terminal-on = You have a game in progress. Type letters from the row below, like { $example }, and press Enter.
 terminal-past = <b>Your guesses so far</b>
-terminal-line = codemojex: crack the secret emoji code. Type /new to play or /help for the rules. Guess with letters, like { $example }. Ctrl-D quits.
+terminal-line = codemojex: crack the secret emoji code. Guess with letters, like { $example }, and send them with Enter (✅). /help has the rules, and /quit or Ctrl-D quits.
 
 terminal-placeholder =
     { $n ->
@@ -13,7 +13,7 @@ terminal-placeholder =
         [1] a letter or emoji for the unpinned spot, or a command
        *[other] { $n } letters or emojis, or a command
     }
-terminal-keys = Enter sends · Tab completes · /help · Ctrl-D quits
+terminal-keys = ✅ Enter sends · Tab completes · /help · Ctrl-D quits
 terminal-leave = Press Ctrl-C again to quit
 terminal-bye = Bye!
 terminal-edited = edited
@@ -24,6 +24,7 @@ terminal-help-letters = Each emoji has a letter, so you can type a guess like { 
 terminal-help-keys = Tab completes commands and emoji names, ↑ recalls earlier lines, Ctrl-C clears the line, and Ctrl-D quits.
 terminal-help-buttons = To press a button, type its number. To open a link from the bot, paste it.
 terminal-command-press = Press a button: /press 2
+terminal-command-quit = Quit
 
 terminal-press = Type a number to press its button.
 terminal-no-button = There's no button { $button }. Choose from: { $buttons }.

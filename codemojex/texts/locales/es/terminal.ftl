@@ -2,10 +2,10 @@
 
 terminal-you = Tú
 terminal-welcome = ¡Descifra el código secreto de emojis! Cada intento te dice cuánto te acercas.
-terminal-begin = Escribe /new para empezar. Usa las letras de la fila de abajo, como { $example }, y presiona Enter.
+terminal-begin = Usa las letras de la fila de abajo, como { $example }, y presiona Enter. /daily abre el reto diario.
 terminal-on = Tienes una partida en curso. Escribe letras de la fila de abajo, como { $example }, y presiona Enter.
 terminal-past = <b>Tus intentos hasta ahora</b>
-terminal-line = codemojex: descifra el código secreto de emojis. Escribe /new para jugar o /help para ver las reglas. Juega con letras, como { $example }. Ctrl-D para salir.
+terminal-line = codemojex: descifra el código secreto de emojis. Juega con letras, como { $example }, y envíalas con Enter (✅). /help muestra las reglas; /quit o Ctrl-D para salir.
 
 terminal-placeholder =
     { $n ->
@@ -13,7 +13,7 @@ terminal-placeholder =
         [1] una letra o un emoji para el lugar libre, o un comando
        *[other] { $n } letras o emojis, o un comando
     }
-terminal-keys = Enter envía · Tab completa · /help · Ctrl-D sale
+terminal-keys = ✅ Enter envía · Tab completa · /help · Ctrl-D sale
 terminal-leave = Presiona Ctrl-C otra vez para salir
 terminal-bye = ¡Hasta pronto!
 terminal-edited = editado
@@ -24,6 +24,7 @@ terminal-help-letters = Cada emoji tiene una letra, así que puedes escribir un 
 terminal-help-keys = Tab completa comandos y nombres de emojis, ↑ recupera líneas anteriores, Ctrl-C borra la línea y Ctrl-D sale.
 terminal-help-buttons = Para usar un botón, escribe su número. Para abrir un enlace del bot, pégalo.
 terminal-command-press = Usar un botón: /press 2
+terminal-command-quit = Salir
 
 terminal-press = Escribe un número para usar su botón.
 terminal-no-button = No existe el botón { $button }. Elige entre: { $buttons }.

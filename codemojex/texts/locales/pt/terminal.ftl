@@ -2,10 +2,10 @@
 
 terminal-you = Você
 terminal-welcome = Decifre o código secreto de emojis! Cada palpite mostra se você chegou perto.
-terminal-begin = Digite /new para começar. Monte o palpite com as letras da linha abaixo, como { $example }, e aperte Enter.
+terminal-begin = Monte o palpite com as letras da linha abaixo, como { $example }, e aperte Enter. /daily abre o enigma do dia.
 terminal-on = Você tem uma partida em andamento. Digite letras da linha abaixo, como { $example }, e aperte Enter.
 terminal-past = <b>Seus palpites até agora</b>
-terminal-line = codemojex: decifre o código secreto de emojis. Digite /new para jogar ou /help para ver as regras. Dê palpites com letras, como { $example }. Ctrl-D sai.
+terminal-line = codemojex: decifre o código secreto de emojis. Dê palpites com letras, como { $example }, e envie com Enter (✅). /help mostra as regras; /quit ou Ctrl-D sai.
 
 terminal-placeholder =
     { $n ->
@@ -13,7 +13,7 @@ terminal-placeholder =
         [1] uma letra ou emoji para a posição livre, ou um comando
        *[other] { $n } letras ou emojis, ou um comando
     }
-terminal-keys = Enter envia · Tab completa · /help · Ctrl-D sai
+terminal-keys = ✅ Enter envia · Tab completa · /help · Ctrl-D sai
 terminal-leave = Aperte Ctrl-C de novo para sair
 terminal-bye = Tchau!
 terminal-edited = editada
@@ -24,6 +24,7 @@ terminal-help-letters = Cada emoji tem uma letra, então dá para digitar um pal
 terminal-help-keys = Tab completa comandos e nomes de emojis, ↑ recupera linhas anteriores, Ctrl-C limpa a linha e Ctrl-D sai.
 terminal-help-buttons = Para apertar um botão, digite o número dele. Para abrir um link do bot, cole aqui.
 terminal-command-press = Apertar um botão: /press 2
+terminal-command-quit = Sair
 
 terminal-press = Digite um número para apertar o botão.
 terminal-no-button = Não existe o botão { $button }. Escolha entre: { $buttons }.

@@ -2,10 +2,10 @@
 
 terminal-you = Ты
 terminal-welcome = Разгадай секретный код из эмодзи! Каждая попытка показывает, насколько ты близко.
-terminal-begin = Набери /new, чтобы начать игру. Для попытки введи буквы из ряда внизу, например { $example }, и нажми Enter.
+terminal-begin = Для попытки введи буквы из ряда внизу, например { $example }, и нажми Enter. /daily – загадка дня.
 terminal-on = У тебя идёт игра. Введи буквы из ряда внизу, например { $example }, и нажми Enter.
 terminal-past = <b>Твои попытки</b>
-terminal-line = codemojex: разгадай секретный код из эмодзи. /new – играть, /help – правила. Угадывай буквами, например { $example }. Ctrl-D – выход.
+terminal-line = codemojex: разгадай секретный код из эмодзи. Угадывай буквами, например { $example }, и отправляй их клавишей Enter (✅). /help – правила, /quit или Ctrl-D – выход.
 
 terminal-placeholder =
     { $n ->
@@ -15,7 +15,7 @@ terminal-placeholder =
         [few] { $n } буквы или эмодзи, или команда
        *[many] { $n } букв или эмодзи, или команда
     }
-terminal-keys = Enter – отправить · Tab – дополнить · /help · Ctrl-D – выход
+terminal-keys = ✅ Enter – отправить · Tab – дополнить · /help · Ctrl-D – выход
 terminal-leave = Чтобы выйти, нажми Ctrl-C ещё раз
 terminal-bye = Пока!
 terminal-edited = изменено
@@ -26,6 +26,7 @@ terminal-help-letters = У каждого эмодзи есть буква, та
 terminal-help-keys = Tab дополняет команду или название эмодзи, ↑ возвращает прежние строки, Ctrl-C очищает строку, Ctrl-D – выход.
 terminal-help-buttons = Чтобы нажать кнопку, введи её номер. Чтобы открыть ссылку бота, вставь её.
 terminal-command-press = Нажать кнопку: /press 2
+terminal-command-quit = Выйти
 
 terminal-press = Набери номер, чтобы нажать кнопку.
 terminal-no-button = Кнопки { $button } нет. Есть: { $buttons }.
