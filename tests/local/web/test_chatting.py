@@ -101,6 +101,40 @@ async def test_html_formatting_is_rendered_as_elements(windows, game, roster):
     await expect(message.locator(".spoiler.shown")).to_have_text("the end")
 
 
+async def test_a_link_sends_only_the_first_word_of_a_command_and_code_is_copied_whole(windows, game, roster):
+    ada = await windows.window("Ada")
+    await ada.page.context.grant_permissions(["clipboard-read", "clipboard-write"])
+    await ada.starts()
+    async with client(game.telegram) as bot:
+        await bot.send_message(next(iter(roster.people)), "Try /help levels or <code>/unpin 3</code>", "HTML")
+    message = await ada.sees("Try /help")
+
+    await message.locator("code").click()
+    await ada.sees_toast("Copied")
+    await message.get_by_role("button", name="/help").click()
+
+    assert await ada.page.evaluate("navigator.clipboard.readText()") == "/unpin 3"
+    await expect(ada.log.locator(".mine .text")).to_have_text(["/start", "/help"])
+
+
+async def test_a_narrow_window_gives_a_row_equal_buttons_and_cuts_a_long_label(windows, game, roster):
+    ada = await windows.window("Ada", size=(400, 760))
+    await ada.opens("codemojex")
+    await ada.starts()
+    row = [{"text": label, "callback_data": "x"} for label in ("Much too long for a third", "Go", "🍎")]
+    async with client(game.telegram) as bot:
+        markup = {"reply_markup": {"inline_keyboard": [row]}}
+        await bot.send_message(next(iter(roster.people)), "Choose", api_kwargs=markup)
+    keys = (await ada.sees("Choose")).locator(".key")
+
+    shown = await keys.evaluate_all(
+        "keys => keys.map(key => [key.offsetWidth, key.scrollWidth > key.clientWidth])"
+    )
+
+    assert shown == [[108, True], [108, False], [108, False]]
+    await expect(keys.first).to_have_css("text-overflow", "ellipsis")
+
+
 async def test_an_alert_stays_open_until_it_is_dismissed(windows, game, roster, site):
     ada = await windows.window("Ada")
     person = next(iter(roster.people))

@@ -8,7 +8,6 @@ const TAG_BY_ENTITY_TYPE = {
   italic: "em",
   underline: "u",
   strikethrough: "s",
-  code: "code",
   pre: "pre",
   blockquote: "blockquote",
 };
@@ -22,8 +21,8 @@ const NO_AUTOLINK_TYPES = new Set(["code", "pre", "url", "text_link", "email", "
 /**
  * Return the text as an array of nodes.
  *
- * On a click, `handlers.link(url)` returns whether it handled the link itself, and `handlers.command(text)` sends a
- * command.
+ * On a click, `handlers.link(url)` returns whether it handled the link itself, `handlers.command(text)` sends a
+ * command's first word, and `handlers.copy(text)` copies code.
  */
 export function renderText(text, entities, handlers) {
   const ordered = [...entities, ...bareLinks(text, entities)]
@@ -76,6 +75,8 @@ function entityElement(entity, content, children, handlers) {
         { type: "button", class: "command", on: { click: () => handlers.command(content) } },
         children,
       );
+    case "code":
+      return h("code", { title: "Click to copy", on: { click: () => handlers.copy(content) } }, children);
     case "spoiler":
       return spoiler(children);
     case "expandable_blockquote":
