@@ -129,9 +129,9 @@ def pytest_runtest_makereport(
     if report.when == "call" and (unfired := game.telegram.faults.unfired()):
         report.sections.append((_UNFIRED_TITLE, "\n".join(unfired)))
     if report.failed:
-        if not wants_full_log:
-            debug_lines = set(game.log.at_least("debug"))
-            lines = [line for line in game.log.lines if line not in debug_lines]
+        debug_lines = set(game.log.at_least("debug"))
+        lines = [line for line in game.log.lines if line not in debug_lines]
+        if lines and not wants_full_log:
             report.sections.append(("the end of the log", "\n".join(lines[-_LOG_TAIL_LINES:])))
         report.sections.append(("what was said", str(game.transcript)))
     return report

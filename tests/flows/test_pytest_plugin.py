@@ -74,7 +74,7 @@ def test_the_documented_examples_pass_on_each_database(tmp_path, database):
 
     result = run(tmp_path, example(), "--codemojex-database", server)
 
-    assert "5 passed" in result.stdout, result.stdout
+    assert "9 passed" in result.stdout, result.stdout
 
 
 FLOW = """
