@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import starmap
+from types import SimpleNamespace
 from typing import Any
 
 from django.apps import apps
 from django.db import DatabaseError, connections, transaction
-from django.db.models import Case, Count, F, Max, Min, When
+from django.db.models import Case, Count, F, Max, Min, Q, When
 
 from ...errors import OutboxError
 from ...outbox.rows import HEAD_COLUMNS, JOB_COLUMNS, KEPT, LARGE_BYTES, TABLE_NAME, Row, new_row
@@ -99,7 +100,8 @@ class _Table:
 
     def update(self, ids: Sequence[int], *, if_kept: bool = False, **values: object) -> int:
         with self._query() as rows:
-            return int((rows.filter(error=KEPT) if if_kept else rows).filter(id__in=ids).update(**values))
+            chosen = rows.filter(error=KEPT, sent_ms__isnull=False) if if_kept else rows
+            return int(chosen.filter(id__in=ids).update(**values))
 
     def delete(self, ids: Sequence[int]) -> None:
         with self._query() as rows:
@@ -108,9 +110,8 @@ class _Table:
     def backlog(self, due_by_ms: int) -> Backlog:
         with self._query() as rows:
             unsent = rows.filter(sent_ms=None, due_ms__lte=due_by_ms)
-            return Backlog(
-                **unsent.aggregate(rows=Count("*"), oldest_ms=Min("created_ms"), refused=Count("error"))
-            )
+            refused = Count("error", filter=~Q(error=KEPT))
+            return Backlog(**unsent.aggregate(rows=Count("*"), oldest_ms=Min("created_ms"), refused=refused))
 
     def commit(self) -> None:
         self._atomic.close()
@@ -144,16 +145,32 @@ class _Table:
 
 
 def _own_connection(database: str) -> Any:
-    """Return a new connection, without the project's pool or its isolation level."""
+    """Return a new connection that logs in like the project's, but without its pool or its isolation level."""
     connection = connections.create_connection(database)
     warn_if_unsupported(connection.vendor)
-    options = {name: value for name, value in connection.settings_dict["OPTIONS"].items() if name != "pool"}
+    options = dict(connection.settings_dict["OPTIONS"])
+    if (pool := options.pop("pool", None)) and pool is not True:
+        connection.Database = _driver_like(pool, connection.Database)
     if connection.vendor == "postgresql":
         from django.db.backends.postgresql.psycopg_any import IsolationLevel  # deferred: it needs the driver
 
         options["isolation_level"] = IsolationLevel.READ_COMMITTED
     connection.settings_dict = {**connection.settings_dict, "OPTIONS": options, "AUTOCOMMIT": True}
     return connection
+
+
+def _driver_like(pool: Mapping[str, Any], psycopg: Any) -> Any:
+    """Return a copy of the driver that connects as a pool with these options would.
+
+    Django sets a pool's ``kwargs`` and ``configure`` itself, and applies the same to a connection without a pool.
+    """
+
+    def connect(**kwargs: Any) -> Any:
+        conninfo = pool.get("conninfo", "")
+        connection_class = pool.get("connection_class", psycopg.Connection)
+        return connection_class.connect(conninfo() if callable(conninfo) else conninfo, **kwargs)
+
+    return SimpleNamespace(**vars(psycopg) | {"connect": connect})
 
 
 @contextlib.contextmanager
