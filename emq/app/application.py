@@ -20,6 +20,7 @@ from ..errors import EmqError, MalformedArgument
 from ..keys import Keyspace
 from ..outbox.store import AppOutbox
 from ..support.background import is_async
+from ..support.signatures import signature
 from ..worker.job import HeldJob
 from ..worker.options import Lifespan, require_lifespan
 from ..worker.workload import unadopted_apps
@@ -252,7 +253,7 @@ def check_app(app: App) -> None:
         require_lifespan(app.lifespan)
     for layer in app.middleware:
         try:
-            inspect.signature(layer).bind(*[None] * (2 if is_async(layer) else 1))
+            signature(layer).bind(*[None] * (2 if is_async(layer) else 1))
             is_valid = not inspect.isgeneratorfunction(layer)
         except TypeError:
             is_valid = False

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 import json
 import logging
 from collections.abc import Callable, Iterable, Mapping
@@ -14,6 +13,7 @@ from typing import Any
 from ..errors import MalformedArgument
 from ..results import Dead
 from ..support.background import is_async
+from ..support.signatures import signature
 from ..support.trace_context import TASK_PREFIX, without_envelope
 from ..worker.job import HeldJob
 from .annotations import resolve
@@ -66,7 +66,7 @@ class Arguments:
         self._strict = strict
         self._has_warned = False
         self._payload_prefix = f'{{"task":{dumps(name)},"arguments":{{'
-        self._full_signature = inspect.signature(function)
+        self._full_signature = signature(function)
         self._codecs: dict[str, Codec] = {}
         self.job_parameters: list[str] = []
         self.takes_sync_job: bool = False

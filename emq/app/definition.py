@@ -17,6 +17,7 @@ from ..ids import mint
 from ..queue.jobs import Queue
 from ..queue.send_options import SendOptions
 from ..support.background import is_async
+from ..support.signatures import signature
 from ..support.trace_context import with_trace
 from ..worker.job import HeldJob
 from .arguments import Arguments
@@ -94,7 +95,7 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
         self.is_async: bool = is_async(function)
 
     def __repr__(self) -> str:
-        return f"<Task {self.name}{inspect.signature(self.function)}>"
+        return f"<Task {self.name}{signature(self.function)}>"
 
     def __call__(self, *args: CallParams.args, **kwargs: CallParams.kwargs) -> Awaitable[R]:
         """Call the function directly, without a queue.

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 import json
 import types
 import typing
@@ -12,6 +11,7 @@ from typing import Any, get_args, get_origin
 
 from ..errors import ResultError
 from ..results import DONE, Again, Dead, Done, Later, Result, brief, shortened
+from ..support.signatures import signature
 from .annotations import resolve
 from .codec import Codec
 
@@ -38,7 +38,7 @@ class Returns:
     def __init__(self, function: Callable[..., object], name: str) -> None:
         self._subject = f"the result of task {name}"
         try:
-            hint = resolve(inspect.signature(function).return_annotation, function)
+            hint = resolve(signature(function).return_annotation, function)
         except NameError:  # the annotation uses a name that is imported only for type checking
             hint = Any
         if get_origin(hint) in (abc.Awaitable, abc.Coroutine):

@@ -6,7 +6,6 @@ A job names its task by module path. That module is imported only if its source 
 from __future__ import annotations
 
 import functools
-import inspect
 import logging
 import sys
 from collections.abc import Callable, Mapping, Sequence
@@ -20,6 +19,7 @@ from django.utils.module_loading import autodiscover_modules
 from ..app.options import TaskOptions
 from ..backoff import Backoff
 from ..durations import Duration
+from ..support.signatures import signature
 from .framework import base
 from .sources import declares_task
 
@@ -82,9 +82,7 @@ def check_arguments(task: Any, args: Sequence[object], kwargs: Mapping[str, obje
 @functools.lru_cache(maxsize=1_000)
 def _bind(function: Callable[..., object], positional_count: int, keywords: frozenset[str]) -> None:
     # A decorator may supply arguments itself, so only the outermost signature counts.
-    inspect.signature(function, follow_wrapped=False).bind(
-        *range(positional_count), **dict.fromkeys(keywords)
-    )
+    signature(function, follow_wrapped=False).bind(*range(positional_count), **dict.fromkeys(keywords))
 
 
 def declare(task: Any) -> None:

@@ -16,6 +16,7 @@ from ..durations import as_ms
 from ..errors import MalformedArgument
 from ..results import Claim
 from ..support.digits import short_repr
+from ..support.signatures import signature
 from .handlers import Middleware
 
 LEASE_MS = 30_000
@@ -66,7 +67,7 @@ def require_lifespan(lifespan: Any) -> None:
             "decorate it with @contextlib.asynccontextmanager and pass it without calling it"
         )
     try:
-        inspect.signature(lifespan).bind()
+        signature(lifespan).bind()
     except TypeError as error:
         raise MalformedArgument(f"lifespan must be callable without arguments: {error}") from None
     except ValueError:  # a built-in without a signature
