@@ -16,6 +16,7 @@ from opentelemetry import propagate, trace
 from opentelemetry.context import Context
 
 from .ids import parse
+from .queue.dead_letter_log import task_name
 from .queue.validation import encode_payload
 from .results import Again, Dead, Later
 from .support.trace_context import ENVELOPE_PREFIX, read_carrier, without_envelope
@@ -46,7 +47,7 @@ async def trace_jobs(given: Any, call_next: Callable[[Any], Awaitable[object]]) 
     jobs = [given] if isinstance(given, HeldJob) else list(given)
     contexts, unwrapped_jobs = zip(*map(_open_envelope, jobs), strict=True)
     first, is_batch = jobs[0], len(jobs) > 1
-    task = None if is_batch else first.task_name
+    task = None if is_batch else task_name(first.payload, strict=True)
     producer_spans = [trace.get_current_span(context).get_span_context() for context in contexts]
     subject: dict[str, Any]
     subject = {"messaging.batch.message_count": len(jobs)} if is_batch else {"messaging.message.id": first.id}

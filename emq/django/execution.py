@@ -27,6 +27,7 @@ from ..results import Again, Dead, Later, Result, described
 from ..support.escaping import printable
 from ..worker.job import HeldJob
 from ..worker.running.slots import start_with
+from ..worker.settling.fates import Fate, fate_of
 from ..worker.workload import Workload
 from .calls import Call, to_json
 from .declarations import check_arguments, options_of
@@ -183,8 +184,8 @@ class Execution:
         record.progress = self._progress.latest or record.progress
 
     def _fail(self, error: BaseException) -> None:
-        record = self._record
-        if isinstance(error, Later):  # postponing a job does not use an attempt
+        record, fate = self._record, fate_of(self._job, error)
+        if fate is Fate.POSTPONED:
             record.attempts.pop()
             return
         if not isinstance(error, Again | Dead):
@@ -192,7 +193,7 @@ class Execution:
         cause = error.__cause__ if isinstance(error, _InvalidReturnValue) else None
         record.attempts[-1].error = Error.raised(cause or error)
         record.progress = self._progress.latest or record.progress
-        if isinstance(error, Dead) or self._job.attempt >= self._job.max_attempts:
+        if fate is Fate.DEAD:
             record.status, record.finished_ms = "FAILED", _now_ms()
 
     def _send_finished(self) -> None:

@@ -16,12 +16,19 @@ log.addFilter(sanitize_record)  # a reason often quotes the payload
 HEAD_BYTES = 2_000
 """How much of a payload is searched for the name of its task. A line of trace context may precede the call."""
 
-_find_task = re.compile(rb'^\{\s*"task"\s*:\s*"((?:[^"\\]|\\.)*)"', re.MULTILINE).search
+_TASK_MEMBER = rb'^\{\s*"task"\s*:\s*"((?:[^"\\]|\\.)*)"'
+_find_task = re.compile(_TASK_MEMBER, re.MULTILINE).search
+_find_call = re.compile(_TASK_MEMBER + rb'[^{}]*?"arguments"\s*:\s*\{', re.MULTILINE).search
 
 
-def task_name(payload: bytes) -> str | None:
-    """Return the name of the task that a payload calls, if any."""
-    if (match := _find_task(payload, 0, HEAD_BYTES)) is None:
+def task_name(payload: bytes, *, strict: bool = False) -> str | None:
+    """Return the name of the task that a payload calls, if any.
+
+    Args:
+        strict: require the call's ``arguments`` too. Use it wherever names are counted or exported: a plain handler's
+            payload may have a ``task`` member with any text.
+    """
+    if (match := (_find_call if strict else _find_task)(payload, 0, HEAD_BYTES)) is None:
         return None
     name = match[1].decode(errors="replace")
     if "\\" in name:
@@ -40,13 +47,14 @@ def log_dead_letter(
     queue: str, id: str, payload: bytes, reason: str, cause: BaseException | None = None
 ) -> None:
     """Log one error that names the job, its queue, its task if it has one, and the reason with its cause."""
+    task = task_name(payload, strict=True)
     log.error(
         "dead-lettered %s in queue %s: %s",
         describe_job(id, payload),
         queue,
         reason,
         exc_info=cause,
-        extra={"event_key": "emq.worker.dead_lettered", "job_id": id, "job_task": task_name(payload)},
+        extra={"event_key": "emq.worker.dead_lettered", "job_id": id, "job_task": task},
     )
 
 

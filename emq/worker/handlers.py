@@ -20,6 +20,7 @@ from ..support.escaping import sanitize_record
 from .integrations.flask_contexts import in_own_context
 from .job import HeldJob as HeldJob  # also a public import path
 from .job import JobRecords as JobRecords
+from .settling.fates import Fate, fate_of
 
 log: logging.Logger = logging.getLogger("emq.worker")
 log.addFilter(sanitize_record)  # a handler's error often quotes its payload
@@ -174,7 +175,7 @@ def _outcome_for_error(
             extra={"event_key": "emq.worker.base_exception"},
         )
     job, delay_ms, next_step = jobs[0], None, ""
-    if job.attempt >= job.max_attempts:
+    if is_final := fate_of(job, error) is Fate.DEAD:
         next_step = "; dead-lettering it"
     elif delay_of is not None:  # in a batch, each job has its own delay
         delay_ms = delay_of(job)
@@ -188,6 +189,8 @@ def _outcome_for_error(
         exc_info=error,
         extra={"event_key": "emq.worker.handler_failed"},
     )
+    if is_final and len(jobs) == 1:  # the other jobs of a batch may have attempts left
+        return Dead(described(error), traceback=format_traceback(error))
     return Again(delay_ms, error=described(error), traceback=format_traceback(error))
 
 

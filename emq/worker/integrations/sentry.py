@@ -11,9 +11,10 @@ from typing import Any
 
 from ...errors import LeaseLost
 from ...queue.dead_letter_log import task_name
-from ...results import Again, Dead, Later, Unrunnable
+from ...results import Again
 from ..handlers import Middleware
 from ..job import HeldJob
+from ..settling.fates import Fate, fate_of
 
 _reported_ids: deque[str] = deque(maxlen=1_000)
 """The latest jobs whose final exception was reported. Their dead letters need no second event."""
@@ -40,15 +41,15 @@ async def _report_errors(given: Any, call_next: Callable[[Any], Awaitable[object
         scope.add_event_processor(_once_per_exception())
         scope.set_tag("emq.queue", first.queue)
         scope.set_context("emq", {"job": first.id, "attempt": first.attempt, "batch_size": len(jobs)})
-        if name := task_name(first.payload):
+        if name := task_name(first.payload, strict=True):
             scope.set_tag("emq.task", name)
             sentry_sdk.get_current_scope().set_transaction_name(name, source="task")
         try:
             return await call_next(given)
-        except (Later, Unrunnable, LeaseLost):
+        except LeaseLost:
             raise
         except (Exception, SystemExit, KeyboardInterrupt) as error:
-            dying_ids = [job.id for job in jobs if isinstance(error, Dead) or job.attempt >= job.max_attempts]
+            dying_ids = [job.id for job in jobs if fate_of(job, error) is Fate.DEAD]
             if dying_ids and (not isinstance(error, Again) or error.__cause__ or error.__context__):
                 sentry_sdk.capture_exception(error)
                 _reported_ids.extend(dying_ids)

@@ -15,10 +15,11 @@ from typing import TypeAlias
 
 from ...queue.dead_letter_log import task_name
 from ...queue.journal import BOUNDS_S, FAILURES, NO_TASK, OTHER_TASKS
-from ...results import DONE, Again, Dead, Later, Outcome, Unrunnable
+from ...results import DONE, Outcome
 from ...support.trace_context import ENVELOPE_PREFIX, TASK_PREFIX
 from ..handlers import Outcomes
 from ..job import HeldJob
+from ..settling.fates import Fate, fate_of
 
 MAX_TASKS = 1_000
 MAX_NAME_BYTES = 200
@@ -32,6 +33,7 @@ _CALL_STARTS = (
 )  # compared with a slice, which is faster than startswith()
 _NAME_START = len(TASK_PREFIX)
 _SHORTEST_S = BOUNDS_S[0]
+_JOURNAL_OUTCOMES = {Fate.POSTPONED: None, Fate.RETRIED: "failed", Fate.DEAD: "dead"}
 
 # What differs between equal calls: a trace context, or the secret of a Django result.
 _VARYING_END = re.compile(rb',"(?:trace":\{[^{}]*|secret":"\w*"\})\}\}$')
@@ -69,7 +71,8 @@ class Tally:
 
     def name_of(self, payload: bytes) -> str:
         """Return the name under which a job is reported. Thread-safe."""
-        name = None if self._is_batch or not payload.startswith(_CALL_STARTS) else task_name(payload)
+        may_be_call = not self._is_batch and payload.startswith(_CALL_STARTS)
+        name = task_name(payload, strict=True) if may_be_call else None
         return (name or NO_TASK).encode()[:MAX_NAME_BYTES].decode(errors="ignore")
 
     def watch(self, repeats: Iterable[tuple[str, bytes, str | None]]) -> None:
@@ -136,8 +139,6 @@ def _describe(job: HeldJob, outcome: Outcome | None) -> str | None:
     """Return the outcome of a run as the journal names it, or ``None`` if it was no run."""
     if not job.lease.held:
         return None if job.lease.cancelled else "failed"
-    if outcome is None or isinstance(outcome, (Later, Unrunnable)):
-        return None
-    if isinstance(outcome, Again):
-        return "dead" if job.is_last_attempt else "failed"
-    return "dead" if isinstance(outcome, Dead) else "completed"
+    if isinstance(outcome, BaseException):
+        return _JOURNAL_OUTCOMES[fate_of(job, outcome)]
+    return None if outcome is None else "completed"

@@ -219,7 +219,7 @@ class Completer:
             self._publisher.publish("completed", ending.id)
         elif answer in ("scheduled", "dead"):
             self._publisher.publish("failed", ending.id, outcome=str(answer), error=ending.reason)
-            name = task_name(ending.job.payload)
+            name = task_name(ending.job.payload, strict=True)
             has_room = len(self.task_failures) < MAX_COUNTED_TASKS
             if name is not None and (has_room or name in self.task_failures):
                 self.task_failures[name] += 1

@@ -31,6 +31,7 @@ from ...results import (
 )
 from ..job import HeldJob
 from ..leasing.lease import Lease
+from .fates import Fate, fate_of
 
 MAX_CONCURRENT_RETRIES = 8
 
@@ -62,7 +63,6 @@ class Ending(NamedTuple):
 
     Attributes:
         delay_ms: for ``Again``, the milliseconds until the next attempt.
-        max_attempts: for ``Again``, the attempt after which the job is dead.
         lease: the job's lease, which the worker keeps extending until the server has answered this request.
         maybe_settled: the ending was sent before and the reply was lost, so the job may already be settled.
     """
@@ -72,7 +72,6 @@ class Ending(NamedTuple):
     outcome: Outcome | Release | Place
     job: Claim | HeldJob
     delay_ms: int = 0
-    max_attempts: int = 1
     lease: Lease | None = None
     maybe_settled: bool = False
 
@@ -89,8 +88,8 @@ class Ending(NamedTuple):
     @property
     def is_fatal(self) -> bool:
         """Whether this request is certain to dead-letter the job."""
-        if isinstance(self.outcome, Again) and not isinstance(self.outcome, Unrunnable):
-            return self.job.attempt >= self.max_attempts
+        if isinstance(self.job, HeldJob) and isinstance(self.outcome, BaseException):
+            return fate_of(self.job, self.outcome) is Fate.DEAD
         return isinstance(self.outcome, Dead)
 
     @property
@@ -189,11 +188,12 @@ async def _settle(jobs: QueueBase, ending: Ending) -> tuple[Answer]:
             reason=shortened(outcome.error),
         ):
             return ("delayed",)
+        is_final = ending.is_fatal or isinstance(outcome, Unrunnable)  # it has waited long enough
         answer = await jobs.retry(
             id,
             token,
             delay_ms=ending.delay_ms,
-            max_attempts=1 if isinstance(outcome, Dead | Unrunnable) else ending.max_attempts,
+            max_attempts=1 if is_final else cast(HeldJob, ending.job).max_attempts,
             error=ending.reason,
             traceback=outcome.traceback,
         )

@@ -72,7 +72,7 @@ class Settler:
         delay_ms = 0
         if isinstance(outcome, Again):
             delay_ms = self._policies.delay_of(job) if outcome.delay_ms is None else outcome.delay_ms
-        return Ending(job.id, job.token, outcome, job, delay_ms, job.max_attempts, job.lease)
+        return Ending(job.id, job.token, outcome, job, delay_ms, job.lease)
 
     def settle(self, jobs: Sequence[HeldJob], outcomes: Outcomes) -> None:
         """Settle each job with its outcome. Drop a job that has none, or whose lease is lost."""

@@ -147,6 +147,16 @@ def test_importing_emq_does_not_import_opentelemetry() -> None:
     assert run.stdout == "False\n"
 
 
+async def test_a_plain_payload_does_not_name_a_span() -> None:
+    job = held_job('{"task":"Write to a@mail.example"}')
+
+    await trace_jobs(job, lambda _: asyncio.sleep(0))
+
+    assert [(span.name, span.attributes.get("emq.task")) for span in processed()] == [
+        (f"process {job.queue}", None)
+    ]
+
+
 @emq.task(attempts=1)
 def charge(order: int) -> None:
     raise ConnectionError

@@ -1,0 +1,23 @@
+"""Decides what becomes of a job whose handler has failed. The worker and its integrations all ask here."""
+
+from __future__ import annotations
+
+from enum import Enum
+
+from ...results import Dead, Later, Unrunnable
+from ..job import HeldJob
+
+
+class Fate(Enum):
+    """What a failure does to its job. A postponed job does not use up an attempt."""
+
+    POSTPONED = "postponed"
+    RETRIED = "retried"
+    DEAD = "dead"
+
+
+def fate_of(job: HeldJob, failure: BaseException) -> Fate:
+    """Return the fate of a job, given what its handler raised, or an outcome such as `Again`."""
+    if isinstance(failure, Later | Unrunnable):
+        return Fate.POSTPONED
+    return Fate.DEAD if isinstance(failure, Dead) or job.is_last_attempt else Fate.RETRIED
