@@ -160,6 +160,37 @@ def test_django_project_passes_its_own_tests(shop: Shell) -> None:
     )
 
 
+CACHE_SETTINGS = """
+CACHES = {"default": {"BACKEND": "django.core.cache.backends.redis.RedisCache", "LOCATION": REDIS_URL}}
+TASKS["default"]["OPTIONS"]["OUTBOX"] = False  # it would restore the job
+"""
+
+ENQUEUE_AND_CLEAR = """
+from django.core.cache import cache
+from shop.tasks import nightly_report
+
+nightly_report.enqueue()
+cache.clear()
+"""
+
+
+@pytest.mark.parametrize("follows_guide", [True, False])
+def test_django_jobs_survive_a_cleared_cache_or_the_worker_warns(shop: Shell, follows_guide: bool) -> None:
+    with (shop.folder / "shop/settings.py").open("a") as settings:
+        settings.write(CACHE_SETTINGS + ("" if follows_guide else 'del TASKS["default"]["OPTIONS"]["URL"]'))
+    shop.run("manage.py", "check", "--fail-level", "DEBUG")
+    shop.run("manage.py", "migrate")
+    shop.run("manage.py", "shell", "-c", ENQUEUE_AND_CLEAR)
+
+    command = [sys.executable, "manage.py", "emq_worker", "--until-empty"]
+    worker = subprocess.run(
+        command, cwd=shop.folder, env=shop.env, capture_output=True, text=True, check=True
+    )
+
+    assert ("Nightly report" in worker.stdout) == follows_guide
+    assert worker.stderr.count("cache.clear()") == (not follows_guide)
+
+
 def test_django_enqueues_on_commit_under_each_gunicorn_worker_class(shop: Shell) -> None:
     pytest.importorskip("gevent")
     shop.run("manage.py", "migrate")

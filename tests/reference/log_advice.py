@@ -126,6 +126,7 @@ ADVICE = {
         "`emq.django.schedule_cancelled`."
     ),
     "emq.django.import_failed": "Fix the error in the traceback, and restart the worker.",
+    "emq.django.shared_cache": "Change the database number or the server in the cache's `LOCATION`.",
     "emq.django.task_in_script": "Define the task in an installed app's `tasks.py`, and import it from there.",
     "emq.embedded.aof_truncated": "The last writes are lost. Check the jobs from just before the failure.",
     "emq.embedded.data_unreadable": (

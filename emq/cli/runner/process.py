@@ -21,6 +21,7 @@ from ...queue.metrics import Metric
 from ...results import described
 from ...support.background import start_task
 from ...support.output import print_promptly
+from ...worker.integrations.django_caches import warn_of_shared_caches
 from ...worker.job import HeldJob
 from ...worker.options import Lifespan, WorkerOptions
 from ...worker.running.finishing import Finishing
@@ -58,6 +59,7 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
     options = load_options(config, handler)
     start_worker_logging(config.log_level, supervised=config.supervised)
     config = apply_workload(config, Workload.of(handler), has_url_variable)
+    warn_of_shared_caches(config.url)
     if config.shows_jobs and not (jobs_log := logging.getLogger("emq.jobs")).level:
         jobs_log.setLevel(logging.DEBUG)
     shutdown = Shutdown(

@@ -13,4 +13,8 @@ else:
 
 INSTALLED_APPS = ["django.contrib.auth", "django.contrib.contenttypes", "shop"]
 INSTALLED_APPS += ["emq.django", "emq.django.outbox"]
-TASKS = {"default": {"BACKEND": "emq.django.EmqBackend", "OPTIONS": {"OUTBOX": True}}}
+
+# cache.clear() empties a whole database, so the queue gets one of its own.
+REDIS_URL = os.environ.get("REDIS_URL", "redis://127.0.0.1:6379")
+QUEUE_URL = REDIS_URL + ("&" if "?" in REDIS_URL else "?") + "db=9"
+TASKS = {"default": {"BACKEND": "emq.django.EmqBackend", "OPTIONS": {"URL": QUEUE_URL, "OUTBOX": True}}}
