@@ -36,6 +36,11 @@ SURPLUS_IDLE_S = 5.0
 
 _POLL_INTERVAL_S = 0.005
 
+_CLIENT_LIMIT_ADVICE = (
+    "At the limit of clients, raise maxclients, or run fewer workers or queues: "
+    "each worker process needs about three connections, plus two for each queue"
+)
+
 
 class Server:
     """A connection pool for one address. Idle connections are reused last in, first out; dead ones are replaced.
@@ -101,8 +106,10 @@ class Server:
             await self._connect(connection)
             wire = Wire(connection)
             await self._check_version(wire)
-        except BaseException:
+        except BaseException as error:
             await self._drop(connection)
+            if isinstance(error, Unreachable) and _may_be_full(error):
+                error.args = (f"{str(error).rstrip('.')}. {_CLIENT_LIMIT_ADVICE}",)
             raise
         self._connections[connection] = wire
         return wire
@@ -200,7 +207,8 @@ class Server:
 
 def _may_be_full(error: Unreachable) -> bool:
     """A server at ``maxclients`` sends an error and closes the connection. The client may see only the reset."""
-    return _was_reset(error) or "max number of clients" in str(error)
+    was_dropped = type(error.__cause__) is ConnectionBroken  # rather than silent, which is a subclass
+    return was_dropped or _was_reset(error) or "max number of clients" in str(error)
 
 
 def _was_reset(error: BaseException) -> bool:

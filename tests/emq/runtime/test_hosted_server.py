@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -23,6 +24,7 @@ from tests.support.relay import distant
 from tests.support.requirements import require_program
 from tests.support.servers import ServerProcess
 from tests.support.topologies import tls_server
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
 
@@ -98,6 +100,68 @@ async def test_a_full_server_with_tls_is_reported_as_such(hosted) -> None:
 
         with pytest.raises(emq.Unreachable, match="of clients"):
             await emq.connect(tls_url)
+
+
+@pytest.mark.parametrize("protocol", [2, 3])
+@pytest.mark.parametrize("transport", ["unix", "tcp", "tls"])
+async def test_a_full_servers_error_says_what_uses_its_connections(hosted, transport, protocol) -> None:
+    server, tcp_url, tls_url = hosted
+    url = {"unix": server.url, "tcp": tcp_url, "tls": tls_url}[transport]
+    async with emq.connect(tcp_url) as conn:
+        await conn.on_each_primary("CONFIG", "SET", "maxclients", 1)
+
+        for _ in range(5):  # the server's reply races its closing of the connection
+            with pytest.raises(emq.Unreachable, match=r"limit of clients.*two for each queue"):
+                await emq.connect(f"{url}{'&' if '?' in url else '?'}protocol={protocol}")
+
+
+FORMULA = re.compile(r"processes × \((\d) × queues \+ (\d)\)")
+
+FIVE_QUEUES = """
+import emq, sqlalchemy as sa
+
+app = emq.App()
+if {has_outbox}:
+    engine, metadata = sa.create_engine("sqlite:///shop.sqlite3"), sa.MetaData()
+    app.outbox = emq.sqlalchemy.Outbox(engine, metadata)
+    with engine.begin() as connection:
+        connection.execute(sa.schema.CreateTable(app.outbox.table, if_not_exists=True))
+
+@app.task(queue="a")
+def follow_up() -> None: ...
+
+for name in "abcde":
+    app.task(queue=name, name=name)(lambda: follow_up.enqueue() and None)
+"""
+
+
+@pytest.mark.parametrize("has_outbox", [False, True])
+async def test_workers_need_the_connections_that_the_manual_says(hosted, tmp_path: Path, has_outbox) -> None:
+    async def count_clients() -> int:
+        return (await conn.command("CLIENT", "LIST")).count(b" name=worker ")
+
+    async def has_finished() -> bool:
+        counts.append(await count_clients())
+        return sum([(await conn.queue(name).counts()).completed for name in "abcde"]) == 1_000
+
+    manual = (Path(__file__).parents[3] / "docs/emq/deployment.md").read_text("utf-8")
+    per_queue, per_process = map(int, FORMULA.search(manual).groups())
+    allowed, counts = 2 * (per_queue * 5 + per_process + has_outbox), []
+    _, url, _ = hosted
+    (tmp_path / "shop.py").write_text(FIVE_QUEUES.format(has_outbox=has_outbox))
+    async with emq.connect(url) as conn, work_command(tmp_path, url + "?client_name=worker", "") as work:
+        await conn.on_each_primary("CONFIG", "SET", "maxclients", 100)
+        work.queues = ()
+        running = await work.start("shop:app", "--processes", "2")
+        await until(count_clients, holds=lambda count: count >= allowed - 4)  # idle processes hold two fewer
+        for name in "abcde":
+            await conn.queue(name).enqueue_many(
+                (id, f'{{"task":"{name}","arguments":{{}}}}') for id in ids(100)
+            )
+        await until(has_finished)
+        await running.ended(signal.SIGTERM)
+
+    assert max(counts) <= allowed
 
 
 SHOP = """
