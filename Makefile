@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play tour test test-all test-lowest test-python test-django coverage faults test-systemd soak soak-workers soak-outbox style lint lint-js types docs site reference bench bench-peers bench-growth audit-deps check-wheels clean picture screenshots freeze-release test-release previous-release
+.PHONY: help install play tour test test-all test-lowest test-lowest-emq test-python test-django coverage faults test-systemd soak soak-workers soak-outbox style lint lint-js types docs site reference bench bench-peers bench-growth audit-deps check-wheels clean picture screenshots freeze-release test-release previous-release
 
 SUPPORTED_PYTHONS := $(shell sed -n 's/.*"Programming Language :: Python :: \(3\.[0-9]*\)".*/\1/p' pyproject.toml)
 IS_USABLE := -c 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1
@@ -100,6 +100,14 @@ test-lowest: $(VENV)/tests ## Run the quick tests and flows on the lowest depend
 	@$(UV) venv --clear --python $(or $(WITH),$(BIN)/python) build/$@
 	@$(UV) pip install --python build/$@ --resolution lowest-direct -r pyproject.toml --all-extras -e .
 	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) --deselect $(PINS_TEST) $(ARGS)
+
+# emq's floors are lower than the game's, so they override the pins. The tests need the SDK that matches OpenTelemetry's API.
+test-lowest-emq: $(VENV)/tests ## Run emq's tests on the lowest dependency versions that packaging/emq allows, in every extra.
+	@$(UV) venv --clear --python $(or $(WITH),$(BIN)/python) build/$@
+	@{ grep -o '"[][a-z-]*>=[0-9a-z.]*' packaging/emq/pyproject.toml | sed 's/"//; s/>=/==/'; echo 'opentelemetry-sdk>=1'; } \
+		| $(UV) pip compile --python build/$@ --resolution lowest-direct --no-strip-extras -o build/$@/floors.txt - >/dev/null
+	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e . --override build/$@/floors.txt
+	@build/$@/bin/python $(call TESTS_MARKED,not full) -p tests.support.old_libraries $(if $(NAMED),,tests/emq) $(ARGS)
 
 test-python: $(VENV)/tests ## Run the quick tests and flows on the newest supported Python, or WITH=VERSION or the path of an interpreter.
 	@$(UV) venv --clear --python $(or $(WITH),$(lastword $(SUPPORTED_PYTHONS))) build/$@

@@ -20,7 +20,7 @@ from .console import console
 from .inspect import dead_letters, fleet, jobs, queues, scheduling
 from .repair import repair
 from .server import server
-from .shell import echo
+from .shell import UsageError, echo
 from .work import work
 
 app: typer.Typer = typer.Typer(
@@ -86,9 +86,8 @@ def main() -> None:
         code = _command(app)(prog_name="emq", standalone_mode=False)
     except (EmqError, OSError) as error:
         _exit(str(error), 1)
-    except typer.TyperException as error:
-        context = getattr(error, "ctx", None)
-        message = error.format_message().rstrip(".")
+    except UsageError as error:
+        context, message = error.ctx, error.format_message().rstrip(".")
         # An empty message means that Typer has already printed the help.
         _exit(f"{message}; see {context.command_path if context else 'emq'} --help" if message else "", 2)
     except typer.Abort:

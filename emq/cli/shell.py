@@ -12,7 +12,7 @@ import logging
 import sys
 import time
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
-from typing import Annotated, TypeVar
+from typing import Annotated, TypeVar, cast
 
 import typer
 from rich.console import Console
@@ -32,6 +32,9 @@ from .log_stream import SharedStreamHandler
 T = TypeVar("T")
 
 _UNWRAPPED_CHARS = 14
+
+UsageError = cast("type[typer.BadParameter]", typer.BadParameter.__base__)
+"""The error for any invalid command line. Typer does not export it, and took it from Click before version 0.26."""
 
 Queue = Annotated[str, typer.Argument(help="Queue name.", show_default=False)]
 Url = Annotated[str, typer.Option("--url", envvar="REDIS_URL", help="URL of the queue server.")]

@@ -1,4 +1,4 @@
-"""Connection options that make every supported version of redis-py (6.4 and later) behave alike."""
+"""Connection options that make every supported version of redis-py (5.2.1 and later) behave alike."""
 
 from __future__ import annotations
 

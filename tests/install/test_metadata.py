@@ -12,6 +12,7 @@ from zipfile import ZipFile
 import pytest
 from hatchling.builders.sdist import SdistBuilder
 from packaging.requirements import Requirement
+from packaging.version import Version
 
 from tests.install.machine import ROOT
 from tests.install.projects import EMQ, GAME, requirements, requirements_on_our_names
@@ -88,8 +89,24 @@ def test_the_sdist_of_emq_includes_the_docs_and_the_license(emq_sdist):
 
 
 @pytest.mark.parametrize("extra", EMQ["optional-dependencies"])
-def test_the_game_offers_each_extra_of_emq_with_the_same_versions(extra):
-    assert requirements(EMQ, extra) <= requirements(GAME, *{extra} & GAME["optional-dependencies"].keys())
+def test_the_game_offers_each_extra_of_emq_within_its_versions(extra):
+    offered = requirements(GAME, *{extra} & GAME["optional-dependencies"].keys())
+
+    assert [
+        need for need in requirements(EMQ, extra) if not any(implies(each, need) for each in offered)
+    ] == []
+
+
+def implies(strict: Requirement, loose: Requirement) -> bool:
+    """Return whether two requirements are the same, except that the first may have a higher floor."""
+
+    def split(requirement: Requirement) -> tuple[Version, object]:
+        (floor,) = [each for each in requirement.specifier if each.operator == ">="]
+        rest = requirement.name, requirement.extras, requirement.marker, {*requirement.specifier} - {floor}
+        return Version(floor.version), rest
+
+    (strict_floor, strict_rest), (loose_floor, loose_rest) = split(strict), split(loose)
+    return strict_rest == loose_rest and strict_floor >= loose_floor
 
 
 def embedded_servers(declared: Iterable[Requirement], system: str, machine: str) -> set[str]:

@@ -44,7 +44,8 @@ cli._cached_command(cli.app)  # builds the command line's parser
 _PR_SET_PDEATHSIG = 1
 
 _FORKS = get_context("forkserver")
-_FORKS.set_forkserver_preload([__name__, "uvloop"])  # a missing module is ignored
+_PLUGINS = sys.modules.keys() & {"tests.support.old_libraries"}
+_FORKS.set_forkserver_preload([*_PLUGINS, __name__, "uvloop"])  # a missing module is ignored
 
 
 @dataclass(frozen=True)

@@ -492,7 +492,8 @@ async def test_runtime_error_is_one_line_without_a_traceback(
 
     assert done.stdout == ""
     assert done.stderr.startswith("emq: ")
-    assert words in done.stderr
+    assert done.stderr.endswith(" --help\n")
+    assert words.lower() in done.stderr.lower()  # older versions of Typer write 'QUEUE'
     assert done.stderr.count("\n") == 1
 
 
@@ -507,7 +508,7 @@ async def test_runtime_error_is_one_line_without_a_traceback(
             "(like CUS:7) or a group ID, not 'nobody'",
         ),
         (("limit", "q", "nobody", "1"), "not 'nobody'"),
-        (("peek", "q", "-n", "0"), "greater than or equal to 1; see emq peek --help"),
+        (("peek", "q", "-n", "0"), "'--number' / '-n'"),
         (("requeue", "q"), "or --all; see emq requeue --help"),
         (("native", "nope"), "No such command 'nope'; see emq native --help"),
     ],

@@ -21,6 +21,7 @@ from typer.main import get_command
 from ....cli.reloader import reload_on_changes
 from ....cli.runner.config import start_worker_logging
 from ....cli.runner.shutdown import keeping_process
+from ....cli.shell import UsageError
 from ....cli.work import work
 from ....durations import to_ms
 from ....errors import EmqError
@@ -102,7 +103,7 @@ class Command(BaseCommand):  # type: ignore[misc]
                 _work_command().invoke(context)
         except typer.Exit as exit:
             raise SystemExit(exit.exit_code) from None
-        except typer.TyperException as error:
+        except UsageError as error:
             raise CommandError(error.format_message(), returncode=2) from error
         except (EmqError, OSError) as error:
             raise CommandError(str(error)) from error

@@ -1,0 +1,29 @@
+"""A pytest plugin for `make test-lowest-emq`, which runs emq's tests on libraries that are too old for the game."""
+
+import asyncio
+import contextlib
+import sys
+import warnings
+from importlib.util import find_spec
+from types import SimpleNamespace
+
+import pytest
+from sqlalchemy.util import concurrency
+
+# The shared fixtures import the game, and the game imports these names. emq does not.
+vars(concurrency).setdefault("await_", concurrency.await_only)
+vars(concurrency).setdefault("in_greenlet", lambda: False)
+if find_spec("typer.exceptions") is None:
+    sys.modules["typer.exceptions"] = SimpleNamespace(TyperException=Exception)
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Let an old Typer use names that a new Click deprecates."""
+    config.addinivalue_line("filterwarnings", r"ignore:'click\.:DeprecationWarning")
+
+
+def pytest_runtest_logfinish() -> None:
+    """Close the spare event loop that pytest-asyncio leaves open before 1.4. A later test would report its sockets."""
+    with contextlib.suppress(RuntimeError), warnings.catch_warnings(action="ignore"):
+        asyncio.get_event_loop().close()
+    asyncio.set_event_loop(None)
