@@ -422,8 +422,12 @@ def _read_press(raw: RawUpdate) -> Press | None:
     query = part(raw, "callback_query")
     message = part(query, "message")
     shown_at = message.get("edit_date") or message.get("date")
+    keyboard = part(message, "reply_markup").get("inline_keyboard", ())
     return Press(
-        str(query.get("id")), message.get("message_id") or 0, shown_at if isinstance(shown_at, int) else 0
+        str(query.get("id")),
+        message.get("message_id") or 0,
+        shown_at if isinstance(shown_at, int) else 0,
+        frozenset(button.get("callback_data", "") for row in keyboard for button in row),
     )
 
 

@@ -33,7 +33,14 @@ from codemojex.store.engine import StoreDown
 log = structlog.get_logger(__name__)
 
 # The kinds of update that the bot subscribes to. Telegram does not send it any others.
-ALLOWED_UPDATES = ("message", "edited_message", "callback_query", "inline_query", "my_chat_member")
+ALLOWED_UPDATES = (
+    "message",
+    "edited_message",
+    "callback_query",
+    "inline_query",
+    "my_chat_member",
+    "chat_member",
+)
 
 
 class UpdateSource:

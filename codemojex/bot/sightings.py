@@ -1,7 +1,7 @@
 """Find out from updates who is in a group and who has left it.
 
 Even a bot that is not an admin receives commands, button presses, and the service messages about joins and departures.
-Large groups have no such service messages.
+Large groups have no such service messages, but an admin is told of every change.
 """
 
 from __future__ import annotations
@@ -51,3 +51,11 @@ def _users(raw: RawUpdate) -> Iterator[tuple[object, Presence]]:
     if isinstance(new_members := message.get("new_chat_members"), list):
         yield from ((user, Presence.PRESENT) for user in new_members)
     yield message.get("left_chat_member"), Presence.ABSENT
+    if member := part(part(raw, "chat_member"), "new_chat_member"):
+        if member.get("status") in ("left", "kicked") or member.get("is_member") is False:
+            yield member.get("user"), Presence.ABSENT
+        else:
+            yield (
+                member.get("user"),
+                Presence.MUTED if member.get("can_send_messages") is False else Presence.PRESENT,
+            )

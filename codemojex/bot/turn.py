@@ -22,6 +22,7 @@ from codemojex.texts.markup import to_plain_text
 
 _MAX_TOAST_LENGTH = 200  # Telegram's limit on the length of a callback query answer
 _CLOCK_TOLERANCE = timedelta(seconds=5)  # Telegram dates messages in whole seconds, by its own clock
+_GREETING_COMMANDS = frozenset({"/new", "/settings", "/help"})  # no other message has all three buttons
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,11 +33,13 @@ class Press:
         id: the id of the callback query.
         message_id: the message with the button.
         shown_at: the Unix time at which that message was sent or last edited; 0 if Telegram no longer says.
+        commands: the callback data of all of that message's buttons; empty if Telegram no longer says.
     """
 
     id: str
     message_id: int
     shown_at: int
+    commands: frozenset[str] = frozenset()
 
 
 @dataclass(slots=True)
@@ -108,10 +111,14 @@ class Turn:
 
     @property
     def pressed_message(self) -> int | None:
-        """The id of the message whose button was pressed, if it is a menu that may be overwritten; otherwise None."""
-        if self.pressed is None or not is_menu(self.ctx.tx, self.ctx.actor.chat.id, self.pressed.message_id):
+        """The id of the message whose button was pressed, if it is a menu that may be overwritten; otherwise None.
+
+        A group's greeting is meant for every member, so one member's tap does not overwrite it.
+        """
+        press = self.pressed
+        if press is None or (not self.private and press.commands >= _GREETING_COMMANDS):
             return None
-        return self.pressed.message_id
+        return press.message_id if is_menu(self.ctx.tx, self.ctx.actor.chat.id, press.message_id) else None
 
     @property
     def reply_to(self) -> int | None:

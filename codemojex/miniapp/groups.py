@@ -1,6 +1,6 @@
-"""Check that a player who opens the app from a group's board belongs to that group.
+"""Check that a player who opens the app from a group's board or daily post belongs to that group.
 
-The check is necessary because the board's link can be forwarded to anyone. Telegram's answer decides. If Telegram gives
+The check is necessary because a link can be forwarded to anyone. Telegram's answer decides. If Telegram gives
 none, the player is recognized from what the bot has seen in the group.
 """
 
@@ -68,7 +68,17 @@ class ActorResolver:
         self._in_flight: dict[_CacheKey, asyncio.Task[_Lookup | None]] = {}
 
     async def actor(self, launch: Launch) -> Actor:
-        """Return the player, acting in the group that the launch names, or else in their private chat.
+        """Return the player, acting in the group whose board opened the app, or else in their private chat.
+
+        Raises the same errors as `member`.
+        """
+        token = parse_group_token(launch.start_param)
+        if token is None:
+            return Actor.for_app(launch.person, reachable=launch.reachable)
+        return await self.member(launch, token)
+
+    async def member(self, launch: Launch, token: str) -> Actor:
+        """Return the player, acting in the group that ``token`` names.
 
         Raises:
             ApiError: ``no_such_group``, ``not_a_member``, ``muted``, ``member_unrecognized`` or
@@ -76,9 +86,6 @@ class ActorResolver:
             GameRefused, StoreError: from the action that finds the group.
         """
         player = Actor.for_app(launch.person, reachable=launch.reachable)
-        token = parse_group_token(launch.start_param)
-        if token is None:
-            return player
         lookup = await self._cached_lookup(token, player, launch)
         if lookup is None or lookup.answer.is_bot_removed:
             raise ApiError("no_such_group")

@@ -9,7 +9,7 @@ from telegram import Bot
 from codemojex.play.outbox.cards import Card, CardKind
 from codemojex.play.rooms import group_links
 from codemojex.texts.app_buttons import app_address
-from codemojex.texts.deep_links import daily_link, game_payload
+from codemojex.texts.deep_links import game_payload, post_app_link
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,7 +30,8 @@ class AppLinks:
         if not self.bot.bot.has_main_web_app:
             return None
         if card.kind is CardKind.POST:
-            return daily_link(self.bot, app=True)
+            token = group_links.make_token(self.bot.token.encode(), card.chat_id, card.thread_id)
+            return post_app_link(self.bot, token)
         return group_app_link(self.bot.username, self.bot.token, card.chat_id, card.thread_id)
 
 

@@ -12,6 +12,7 @@ from codemojex.outbound.messages import Outgoing, guess_ids_of
 from codemojex.play.outbox import cards as card_queries
 from codemojex.play.outbox.cards import Card, CardKind
 from codemojex.play.outbox.outbox import Notice
+from codemojex.play.outbox.priority import Priority
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.cards import CardView, card_views
 from codemojex.play.views.posts import post_view
@@ -113,10 +114,15 @@ def requested_page(pending: Sequence[Notice]) -> int:
 def _render_post(
     tx: Connection, card: Card, pending: Sequence[Notice], view: CardView, texts: Texts, now: datetime
 ) -> Outgoing | None:
-    """Return the message that updates a group's daily post. It moves only on request, and not once its day is over."""
-    if card.message_id is None and not view.game.open:
-        return None
+    """Return the message that updates a group's daily post.
+
+    It moves, or returns after it was deleted, only on request and while its puzzle is open. Only a scheduled post,
+    which has the lowest priority, notifies the group.
+    """
     should_repost = view.game.open and any(map(card_queries.asks_to_repost, pending))
+    is_deleted = card.topic == card_queries.DELETED_POST and not should_repost
+    if is_deleted or (card.message_id is None and not view.game.open):
+        return None
     rendered_post = texts.post(post_view(tx, card, view.game, view.day or ""), view.app_link)
     return Outgoing(
         chat_id=card.chat_id,
@@ -130,4 +136,5 @@ def _render_post(
         edits=None if should_repost else card.message_id,
         replaces=card.message_id if should_repost else None,
         topic_only=True,
+        silent=should_repost or all(notice.priority != Priority.BULK for notice in pending),
     )

@@ -395,7 +395,8 @@ cards = Table(
     Column("game_id", RowId, ForeignKey("games.id"), nullable=False),
     Column("player_id", TelegramId, ForeignKey("players.id")),  # composers only
     Column("message_id", TelegramId),  # null: the card must be sent as a new message
-    Column("topic", TelegramId, nullable=False, default=0, server_default=text("0")),  # the message's topic
+    # The message's topic, or `cards.DELETED_POST`.
+    Column("topic", TelegramId, nullable=False, default=0, server_default=text("0")),
     Column("shown_at", UtcDateTime),  # when it was last sent or edited
     UniqueConstraint("kind", "chat_id", "thread_id", "game_id"),
     Index(None, "game_id"),
@@ -420,7 +421,7 @@ contests = Table(
     Column(
         "room_id", RowId, ForeignKey("rooms.id", ondelete="CASCADE"), primary_key=True, autoincrement=False
     ),
-    Column("posted_day", String(10), nullable=False),  # the day of the last post or tap
+    Column("posted_day", String(10), nullable=False),  # the day of the last scheduled post, request or tap
     Column("open_day", String(10)),  # the first day not yet counted; null: no members and no recent post
     # Scheduled posts since the last tap or member's result.
     Column("idle_posts", Integer, nullable=False, server_default=text("0")),
@@ -443,7 +444,7 @@ contestants = Table(
     Index(None, "seen_at"),
 )
 
-# The winners of each contest's last seven days, whether or not they are members.
+# The winners of each contest's last fifteen days, whether or not they are members.
 contest_wins = Table(
     "contest_wins",
     metadata,

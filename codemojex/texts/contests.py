@@ -2,28 +2,39 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
+from datetime import date
 from functools import partial
 from typing import TypeVar
 
 from codemojex.play.daily.contestants import Membership
 from codemojex.play.daily.contests import Entrant
-from codemojex.play.views.posts import DayResult, Week, WeekRow
+from codemojex.play.views.posts import Week, WeekRow
 from codemojex.texts import scores
 from codemojex.texts.buttons import Menu, menu
-from codemojex.texts.cards import name_for_list
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
-from codemojex.texts.markup import Html
+from codemojex.texts.markup import Html, looks_blank, short_name
 
 T = TypeVar("T")
 
 _MAX_PER_LINE = 5
 _MAX_ROWS = 10
 _MAX_BUTTONS = 20
+_MAX_NAME_LENGTH = 24  # leaves room for what tells two first names apart
 
 
 class ContestTexts(TextsMixin):
-    """Private messages about leaving a contest."""
+    """Messages about joining, leaving and scheduling a contest."""
+
+    def contest_offer(self, subject: str, command: str) -> Menu:
+        """Answer a group member who was looking for the contest, with the button that runs ``command``."""
+        key = f"contest-offer-{subject}"
+        return self._say(key), menu([(self._say(f"{key}.button"), command)])
+
+    def top_without_races(self, empty_leaderboard: Html, week: Week | None) -> Menu:
+        """Render ``/top`` for a group that has never raced, and so has no periods to choose from."""
+        text = week and join_paragraphs(table(self._language, week), self._say("contest-no-races"))
+        return text or empty_leaderboard, menu([(self._say("top-global"), "/top month global")])
 
     def contest_lapsed(self, title: str) -> Html:
         """Say that the reader's membership in the group with this title has lapsed."""
@@ -39,10 +50,12 @@ class ContestTexts(TextsMixin):
         return join_paragraphs(self._say("contest-left") if has_left else "", text), menu(*buttons)
 
 
-def membership_lines(language: Language, groups: Sequence[Membership]) -> list[Html]:
-    """Name the groups that list the reader's result, and those that soon will not."""
+def membership_lines(
+    language: Language, groups: Sequence[Membership], showing_ids: Collection[int]
+) -> list[Html]:
+    """Name the groups that show the reader's result, and those whose membership is about to lapse."""
     groups_by_key = {
-        "contest-listed": groups,
+        "contest-listed": [each for each in groups if each.chat_id in showing_ids],
         "contest-lapsing": [each for each in groups if each.lapses_soon],
     }
     return [
@@ -52,42 +65,42 @@ def membership_lines(language: Language, groups: Sequence[Membership]) -> list[H
     ]
 
 
-def yesterday_lines(language: Language, day: DayResult) -> list[Html]:
-    """Name yesterday's winners and reveal the code. Tied winners share one score, unless their hints differ."""
-    code = language.say("post-yesterday", day.players, symbols=day.code, cracked=day.cracked)
-    if not day.winners:
-        return [code]
-    best, count = day.winners[0], len(day.winners)
-    if all(each.hints == best.hints for each in day.winners):
+def crown_lines(language: Language, winners: Sequence[Entrant], day: date | None = None) -> list[Html]:
+    """Name the winners of ``day``, or else of yesterday. Tied winners share one score, unless their hints differ."""
+    if not winners:
+        return []
+    best, count = winners[0], len(winners)
+    if all(each.hints == best.hints for each in winners):
         score = scores.in_words(language, best.result.guesses, best.hints)
     else:
         score = language.say(
             "contest-with-hints", score=scores.in_words(language, best.result.guesses + best.hints, 0)
         )
-    names = _join(language, day.winners, partial(_name, language))
-    return [language.say("contest-day-won", count, names=names, score=score), code]
+    names = _join(language, winners, partial(name, language))
+    if day is None:
+        return [language.say("contest-day-won", count, names=names, score=score)]
+    return [language.say("contest-day-won-on", count, names=names, score=score, day=language.day(day))]
 
 
 def week_lines(language: Language, week: Week) -> list[Html]:
-    """Summarize the week for a post: the days won so far or, on Monday, its winners; and the streak."""
+    """Summarize the week for a post: any champions, the days won so far and the streak."""
     lines = _champion_lines(language, week)
-    if week.rows and not week.is_over:
-        parts = [f"{_name(language, row)} {row.days_won}" for row in week.rows[:_MAX_PER_LINE]]
+    if week.rows:
+        parts = [f"{name(language, row)} {row.days_won}" for row in week.rows[:_MAX_PER_LINE]]
         results = Html(" · ".join(parts if len(parts) == len(week.rows) else [*parts, "…"]))
         lines.append(language.say("friends-week", results=results))
     return lines + _streak_lines(language, week)
 
 
 def table(language: Language, week: Week) -> Html:
-    """Render the week for ``/top``. Members with equally many days share a rank."""
-    current = () if week.is_over else week.rows
-    counts = [row.days_won for row in current]
+    """Render the week for ``/top``. Players with equally many days share a rank."""
+    counts = [row.days_won for row in week.rows]
     lines = [
-        f"{counts.index(row.days_won) + 1}. {_name(language, row)} · {language.say('top-wins', row.days_won)}"
-        for row in current[:_MAX_ROWS]
+        f"{counts.index(row.days_won) + 1}. {name(language, row)} · {language.say('top-wins', row.days_won)}"
+        for row in week.rows[:_MAX_ROWS]
     ]
-    if len(current) > _MAX_ROWS:
-        lines.append(language.say("board-more", len(current) - _MAX_ROWS))
+    if len(counts) > _MAX_ROWS:
+        lines.append(language.say("board-more", len(counts) - _MAX_ROWS))
     return rows(
         language.say("contest-title"),
         *lines or [language.say("contest-no-wins")],
@@ -96,21 +109,23 @@ def table(language: Language, week: Week) -> Html:
     )
 
 
+def name(language: Language, player: Entrant | WeekRow) -> Html:
+    """Return a player's name as the contest shows it."""
+    if looks_blank(player.name):
+        return language.name(None, player.player_id)
+    return short_name(player.name, _MAX_NAME_LENGTH)
+
+
 def _champion_lines(language: Language, week: Week) -> list[Html]:
-    if not (week.is_over and week.rows):
+    if not week.champions:
         return []
-    champions = [row for row in week.rows if row.days_won == week.rows[0].days_won]
-    names = _join(language, champions, partial(_name, language))
-    wins = language.say("top-wins", champions[0].days_won)
-    return [language.say("contest-week-won", len(champions), names=names, wins=wins)]
+    names = _join(language, week.champions, partial(name, language))
+    wins = language.say("top-wins", week.champions[0].days_won)
+    return [language.say("contest-week-won", len(week.champions), names=names, wins=wins)]
 
 
 def _streak_lines(language: Language, week: Week) -> list[Html]:
     return [language.say("contest-streak", week.streak)] if week.streak else []
-
-
-def _name(language: Language, player: Entrant | WeekRow) -> Html:
-    return name_for_list(language, player.name, player.player_id)
 
 
 def _join(language: Language, items: Sequence[T], render: Callable[[T], str]) -> Html:

@@ -21,6 +21,7 @@ _DAILY = "daily"
 _ROOM_PREFIX = "r_"
 _CHALLENGE_PREFIX = "c_"
 _GROUP_PREFIX = "g_"
+_POST_PREFIX = "daily_g_"  # earlier releases read this as a link to the daily with a damaged friend token
 _CHALLENGE_PAYLOAD = re.compile(r"c_[A-Za-z0-9]{1,12}")
 _ROOM_PAYLOAD = re.compile(r"r_([A-Za-z0-9]{1,12})")
 _GAME_PAYLOAD = re.compile(r"(game|rematch)_([1-9][0-9]{0,17})")
@@ -48,7 +49,17 @@ def daily_payload(friend_token: str | None = None) -> str:
 def parse_daily(payload: str) -> str | None:
     """Return the unverified friend token in a daily link's payload, or "" if it has none; None for other payloads."""
     prefix, _, token = payload.partition("_")
-    return token if prefix == _DAILY else None
+    return None if prefix != _DAILY else "" if payload.startswith(_POST_PREFIX) else token
+
+
+def post_app_link(bot: NamedBot, group_token: str) -> str:
+    """Return the link on a group's daily post, which opens the daily in the Mini App."""
+    return _link(bot, f"{_POST_PREFIX}{group_token}", app=True)
+
+
+def parse_post_token(payload: str) -> str | None:
+    """Return the unverified group token in the payload of `post_app_link`, if any."""
+    return payload.removeprefix(_POST_PREFIX) if payload.startswith(_POST_PREFIX) else None
 
 
 def room_link(bot: NamedBot, code: str, *, app: bool = False) -> str:

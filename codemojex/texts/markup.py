@@ -76,13 +76,13 @@ def sanitize(text: str) -> Html:
 
 
 @lru_cache(maxsize=_NAME_CACHE_SIZE)
-def short_name(name: str) -> Html:
-    """Sanitize a name like `sanitize`, but for a list: at most 12 characters, or 32 once escaped."""
+def short_name(name: str, max_length: int = _MAX_SHORT_NAME_CLUSTERS) -> Html:
+    """Sanitize a name like `sanitize`, but for a list: at most ``max_length`` characters, or 32 once escaped."""
     kept_clusters, length = [], 0
     line = " ".join(name[: 4 * _MAX_NAME_CODE_POINTS].split())
     clean_name = "".join(c for c in line if unicodedata.bidirectional(c) not in _BIDI_CONTROLS)
     clusters = _truncate_first_cluster(_split_graphemes(clean_name), _MAX_SHORT_NAME_CLUSTERS)
-    for cluster in clusters[:_MAX_SHORT_NAME_CLUSTERS]:
+    for cluster in clusters[:max_length]:
         length += len(as_html(cluster)) + (cluster in _LINK_CHARACTERS)
         if length > _MAX_SHORT_NAME_MARKUP_LENGTH:
             break

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from datetime import date
+from datetime import date, timedelta
 
 from codemojex.play.daily.contests import Entrant
 from codemojex.play.views.posts import PostView
 from codemojex.texts import contests, daily, scores
 from codemojex.texts.buttons import menu
-from codemojex.texts.cards import CardMessage, name_for_list
+from codemojex.texts.cards import CardMessage
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
@@ -16,29 +16,35 @@ _MAX_NAMES = 14
 
 
 class PostTexts(TextsMixin):
-    """The daily post that a group receives at its chosen hour."""
+    """A group's daily post."""
 
     def post(self, view: PostView, app_link: str | None = None) -> CardMessage:
-        """Render the post as one message. It has buttons while the puzzle is open, or if they would end a pause."""
+        """Render the post as one message. Once its puzzle has closed, its Play button leads to today's."""
         language, say, game, day = self._language, self._say, view.game, date.fromisoformat(view.day)
         finishers = [entrant for entrant in view.entrants if entrant.guesses is not None]
-        lines = [_row(language, entrant) for entrant in finishers[:_MAX_NAMES]]
+        lines = [_row(language, each, each.player_id in view.winner_ids) for each in finishers[:_MAX_NAMES]]
         if len(finishers) > _MAX_NAMES:
             lines.append(say("board-more", len(finishers) - _MAX_NAMES))
+        week_lines = contests.week_lines(language, view.week)
         pause = say("contest-paused") if view.is_last else ""
         play_button = say("button-daily"), "/daily"
         if game.secret is not None:
-            heading = say("post-over", day=language.day(day), symbols="".join(game.secret))
-            return CardMessage(
-                join_paragraphs(heading, rows(*lines), pause), menu([play_button]) if pause else None
+            text = join_paragraphs(
+                rows(*contests.crown_lines(language, view.crowned, day - timedelta(days=1))),
+                rows(say("post-over", day=language.day(day), symbols="".join(game.secret)), *lines),
+                rows(*week_lines),
+                pause or say("post-next"),
             )
+            return CardMessage(text, menu([play_button]))
         if playing_count := len(view.entrants) - len(finishers):
             lines.append(say("post-playing", playing_count))
-        recap = [] if view.yesterday is None else contests.yesterday_lines(language, view.yesterday)
-        recap += [] if view.week is None else contests.week_lines(language, view.week)
+        recap = contests.crown_lines(language, view.crowned)
+        if (last := view.yesterday) is not None:
+            recap.append(say("post-yesterday", last.players, symbols=last.code, cracked=last.cracked))
+        instructions = say("post-how" if app_link is None else "post-how-app")
         text = join_paragraphs(
-            rows(*recap),
-            rows(daily.title(language, day, game.places), say("post-how"), *lines),
+            rows(*recap, *week_lines),
+            rows(daily.title(language, day, game.places), instructions, *lines),
             say("contest-invitation", view.members),
             pause,
         )
@@ -46,8 +52,8 @@ class PostTexts(TextsMixin):
         return CardMessage(text, menu([play_button, (say("contest-join"), "/daily join")], app_row))
 
 
-def _row(language: Language, entrant: Entrant) -> Html:
-    name = name_for_list(language, entrant.name, entrant.player_id)
+def _row(language: Language, entrant: Entrant, has_won: bool) -> Html:
+    name = contests.name(language, entrant)
     if not entrant.guesses:
         return Html(f"🏁 {name} · {language.say('friend-missed')}")
-    return Html(f"🎉 {name} · {scores.in_words(language, entrant.guesses, entrant.hints)}")
+    return Html(f"🎉 {name} · {scores.in_words(language, entrant.guesses, entrant.hints)}{' 👑' * has_won}")

@@ -51,5 +51,11 @@ def days_won(post):
     return line(post, "🏅").partition(": ")[2].replace(" ·", ",")
 
 
+def sent(game, chat):
+    """Return the bot's requests to send a new message to a chat."""
+    requests = game.telegram.requests
+    return [each for each in requests if each.method == "sendMessage" and each.chat_id == chat.id]
+
+
 def sent_count(chat):
     return sum(event.kind is EventKind.MESSAGE for event in chat.events)

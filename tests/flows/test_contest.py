@@ -101,20 +101,20 @@ async def test_five_people_keep_their_habits_for_fifteen_days(game):
 
 
 @pytest.mark.core
-async def test_play_lasts_one_day_and_the_week_counts_only_days_since_joining(game):
+async def test_play_lasts_one_day_and_its_crown_counts_for_the_week(game):
     group = await contest(game, "Ada")
     await group.bo.presses(PLAY)
     await play(group.bo, 1)
     await play(group.ada, 2)
     await game.pass_time(days=1)
     await play(group.bo, 1)
-    assert (winners(group.last), days_won(group.last), listed(group.last)) == ("Bo", "", [])
+    assert (winners(group.last), days_won(group.last), listed(group.last)) == ("Bo", "Bo 1", [])
 
     await group.bo.presses(JOIN)
-    assert (days_won(group.last), listed(group.last)) == ("", ["Bo"])
+    assert (days_won(group.last), listed(group.last)) == ("Bo 1", ["Bo"])
     await game.pass_time(days=1)
     await group.bo.presses(JOIN)
-    assert days_won(group.last) == "Bo 1"
+    assert days_won(group.last) == "Bo 2"
 
 
 @pytest.mark.game(games_kept_days=1)
@@ -217,14 +217,40 @@ async def test_a_members_result_on_the_last_post_calls_the_pause_off(game):
 
 
 @pytest.mark.game(miniapp=True)
-async def test_the_post_opens_the_app_which_lists_only_those_who_joined(game):
+async def test_the_posts_app_link_counts_as_play_for_members_of_the_group_only(game):
     group = await contest(game, "Ada")
-    for member in (group.ada, group.bo):
-        app = await member.open_app()
-        await app.guess(app.secret)
+    link, outsider = group.app_link, await game.person("Di")
+    old_link = link.partition("=")[0] + "=daily"
+    forged_link = link[:-1] + ("B" if link.endswith("A") else "A")
+    for player, followed_link in (
+        (group.ada, old_link),
+        (group.bo, link),
+        (group.cy, old_link),
+        (group.cy, forged_link),
+        (outsider, link),
+    ):
+        app = await player.open_app(followed_link)
+        assert app.session["launch"] == {"kind": "daily", "code": None}
+        if followed_link != forged_link:
+            await app.guess(app.secret)
 
-    assert group.app_link.endswith("?startapp=daily")
-    assert listed(group.last) == ["Ada"]
+    assert listed(group.last) == ["Ada", "Bo"]
+    assert has_message(group.last, "post-how-app")
+    await outsider.says(link)  # pasted into the chat, it is not mistaken for a friend's link
+    assert not saw_message(outsider, "friend-unavailable")
+
+
+@pytest.mark.parametrize(("hour", "is_posted"), [("09:00", True), ("12:00", False)])
+async def test_after_days_offline_todays_post_appears_if_its_hour_has_passed(game, hour, is_posted):
+    group = await contest(game, hour=hour)
+    sent_before = sent_count(group)
+
+    await game.pass_time(days=3)
+    assert group.saw("December 3") == is_posted
+    await game.pass_time(hours=3)
+
+    assert "December 3" in group.last
+    assert sent_count(group) == sent_before + 1
 
 
 async def test_small_talk_in_reply_to_the_post_gets_no_answer_but_a_guess_does(game):

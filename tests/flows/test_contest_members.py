@@ -14,10 +14,12 @@ from tests.support.wording import has_message, message_text, saw_message
 pytestmark = pytest.mark.game(at=MONDAY, secret=None, usual="", privacy=True)
 
 
-@pytest.mark.parametrize("way", ["button", "command", "departure", "removal", "ban", "forget"])
-async def test_a_former_member_vanishes_from_the_post_and_is_not_listed_again(game, way):
-    group = await contest(game, "Ada", "Bo")
+@pytest.mark.parametrize("way", ["button", "command", "departure", "removal", "unannounced", "ban", "forget"])
+@pytest.mark.parametrize("button", [JOIN, PLAY])
+async def test_a_former_member_vanishes_from_the_post_and_is_not_listed_again(game, button, way):
+    group = await contest(game, "Ada")
     bo = group.bo
+    await bo.presses(button)
     await play(bo, 1)
     await play(group.ada, 2)
     await game.pass_time(days=1)
@@ -42,6 +44,10 @@ async def test_a_former_member_vanishes_from_the_post_and_is_not_listed_again(ga
     elif way == "forget":
         await bo.alone.says("/privacy forget yes")
         assert not [each for each in await game.mentions(bo.id) if each.startswith("contest")]
+    elif way == "unannounced":  # as in a large group, where only an admin bot is told
+        group.group.promote_bot()
+        group.group.leave(bo.person, by=group.ada.person, silent=True)
+        await game.rest()
     else:
         group.group.leave(bo.person, by=group.ada.person if way == "removal" else None)
         await game.rest()
@@ -130,7 +136,7 @@ async def test_a_supergroup_keeps_the_members_the_table_and_the_streak(game, how
     assert [listed(text) for text in moved.texts if listed(text)] == [["Ada", "Bo", "Cy"]]
     await game.pass_time(days=1)
 
-    assert days_won(moved.last) == "Ada 2, Bo 1"
+    assert days_won(moved.last) == "Ada 2, Bo 1, Cy 1"
     assert has_message(moved.last, "contest-streak", n=2)
     await group.ada.alone.presses(f"/daily leave {group.id}")
-    assert days_won(moved.last) == "Bo 1"
+    assert days_won(moved.last) == "Bo 1, Cy 1"

@@ -1,11 +1,13 @@
-"""Handlers for ``/daily`` in a group, and for ``/daily leave`` in a private chat."""
+"""Handlers for ``/daily``, ``/join`` and ``/leave`` in a group, and for ``/daily leave`` in a private chat."""
 
 from __future__ import annotations
 
 import re
 
+from codemojex.bot.commands import only_in_private
 from codemojex.bot.turn import Turn
 from codemojex.play.actions import contests
+from codemojex.texts import times
 from codemojex.texts.deep_links import daily_link
 from codemojex.texts.markup import to_plain_text
 
@@ -15,7 +17,7 @@ _GROUP_ID = re.compile(r"-[1-9][0-9]{0,17}")
 def answer_in_group(turn: Turn) -> None:
     """Send the group's daily post, or handle its buttons: Play leads to the private chat, and Join lasts.
 
-    Reminders are private, and a channel's comments cannot hold a post, so those get only a link.
+    A channel's comments cannot hold a post, so they get only a link.
     """
     ctx, link = turn.ctx, daily_link(turn.bot)
     if turn.words == ["join"] and not ctx.actor.post_id:
@@ -24,12 +26,48 @@ def answer_in_group(turn: Turn) -> None:
     elif turn.words == ["leave"]:
         _confirm(turn, "contest-left" if contests.leave(ctx, ctx.actor.chat.id) else "contest-not-member")
     elif turn.pressed is not None:
-        contests.enter_post(ctx, turn.pressed.message_id)
+        is_offer = turn.words == ["play"] and not ctx.actor.post_id
+        contests.enter_post(ctx, None if is_offer else turn.pressed.message_id)
         turn.toast(link=link)
-    elif turn.args or ctx.actor.post_id:
+    elif ctx.actor.post_id:
         turn.reply(turn.texts.daily_in_group(link))
+    elif turn.args:
+        _offer_for_arguments(turn)
     else:
         contests.post(ctx)
+
+
+def _offer_for_arguments(turn: Turn) -> None:
+    """Answer ``/daily`` with words that are meant for the settings or for the private chat, or that may be a guess."""
+    words = times.translate_keywords(turn.args)
+    if words[:1] in (["remind"], ["zone"], ["clock"]):
+        only_in_private(turn)
+    elif words in (["off"], ["usual"]) or times.read_time(words):  # "on" is a synonym of "usual"
+        turn.reply(*turn.texts.contest_offer("schedule", "/settings daily"))
+    else:
+        turn.reply(*turn.texts.contest_offer("play", "/daily play"))
+
+
+def offer_to_join(turn: Turn) -> None:
+    """Answer ``/join`` in a group. With a code, it is about a friends' room."""
+    if turn.args or turn.ctx.actor.post_id:
+        only_in_private(turn)
+    else:
+        turn.reply(*turn.texts.contest_offer("join", "/daily join"))
+
+
+def offer_to_leave(turn: Turn) -> None:
+    """Answer ``/leave`` in a group. Leaving deletes the player's wins, so it takes a tap."""
+    turn.reply(*turn.texts.contest_offer("leave", "/daily leave"))
+
+
+def answer_guess_at_post(turn: Turn) -> bool:
+    """Lead a player who has replied to a daily post with a guess to its puzzle. Return False for any other guess."""
+    quoted = turn.message.reply_to_message
+    if turn.private or turn.quiet or quoted is None or not contests.is_post(turn.ctx, quoted.message_id):
+        return False
+    turn.reply(*turn.texts.contest_offer("play", "/daily play"))
+    return True
 
 
 def leave(turn: Turn, argument: str) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from codemojex.bot.commands import command, only_in_private
+from codemojex.bot.handlers import contests
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import NoSuchRoom, UnknownArgument
 from codemojex.play.actions import friend_rooms
@@ -47,7 +48,7 @@ def invite(turn: Turn) -> None:
             turn.reply(turn.texts.daily_paused(), turn.texts.daily_paused_button())
 
 
-@command("join", order=110, in_groups=only_in_private, cost=friend_rooms.join.cost)
+@command("join", order=110, in_groups=contests.offer_to_join, cost=friend_rooms.join.cost)
 def join(turn: Turn) -> None:
     """Enter the room with the given code or link."""
     if not turn.args:
@@ -55,7 +56,7 @@ def join(turn: Turn) -> None:
     enter(turn, pasted_code(turn.args[0]) or turn.args[0])
 
 
-@command("leave", order=120, in_groups=only_in_private)
+@command("leave", order=120, in_groups=contests.offer_to_leave)
 def leave(turn: Turn) -> None:
     """Leave the daily puzzle or the friends' room."""
     result = friend_rooms.leave(turn.ctx)

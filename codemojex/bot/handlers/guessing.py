@@ -18,7 +18,7 @@ from codemojex.bot.filters import (
     is_reply_to_bot,
     without_bot_mention,
 )
-from codemojex.bot.handlers import friend_rooms, greetings
+from codemojex.bot.handlers import contests, friend_rooms, greetings
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import CODE_LENGTHS
 from codemojex.game.overheard import may_contain_guess
@@ -34,7 +34,13 @@ def guess(turn: Turn) -> None:
     """Submit the text after the command. This reaches the bot even in groups with privacy mode on."""
     # Telegram measures the command in UTF-16 units. The command is ASCII and starts the message, so that length is also
     # the number of Python characters to skip.
-    submission = guesses.submit(turn.ctx, _typed_input(turn, prefix_length=turn.message.entities[0].length))
+    typed_text = _typed_input(turn, prefix_length=turn.message.entities[0].length)
+    try:
+        submission = guesses.submit(turn.ctx, typed_text)
+    except NoGame:
+        if contests.answer_guess_at_post(turn):
+            return
+        raise
     if turn.pressed is not None:
         turn.show(turn.texts.guess_accepted(submission.symbols))
 
@@ -61,7 +67,8 @@ def handle_group_text(turn: Turn) -> None:
         try:
             guesses.submit(turn.ctx, typed_text)
         except NoGame:
-            if len(set(extract_emojis(text))) in CODE_LENGTHS:  # anything else is small talk, such as 👏👏
+            is_small_talk = len(set(extract_emojis(text))) not in CODE_LENGTHS  # such as 👏👏
+            if not (is_small_talk or contests.answer_guess_at_post(turn)):
                 raise
         return
     try:

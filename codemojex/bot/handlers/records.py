@@ -34,7 +34,7 @@ def stats(turn: Turn) -> None:
             level = _read_level(turn)
             view = records.statistics(turn.ctx)
             turn.show(
-                texts.stats(view, level, _sender_name(turn), bars=not texts.in_words),
+                texts.stats(view, level, _sender_name(turn)),
                 texts.stats_buttons(view, level, private=turn.private),
             )
 
@@ -63,10 +63,13 @@ def top(turn: Turn) -> None:
     leaders = records.leaderboard(turn.ctx, period, of_chat=is_chat_only, name=name)
     group = turn.message.chat.title if is_chat_only else None
     text = turn.texts.top(leaders.ratings, group, period, leaders.points, leaders.viewer, leaders.week)
-    buttons = turn.texts.top_buttons(
-        period, in_group=in_group, group_only=is_chat_only, viewer=leaders.viewer
-    )
-    turn.show(text, buttons)
+    if leaders.is_unused:
+        turn.show(*turn.texts.top_without_races(text, leaders.week))
+    else:
+        viewer = leaders.viewer
+        turn.show(
+            text, turn.texts.top_buttons(period, in_group=in_group, group_only=is_chat_only, viewer=viewer)
+        )
 
 
 def _show_history(turn: Turn, page: int) -> None:

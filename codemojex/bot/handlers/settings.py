@@ -48,8 +48,11 @@ def settings_(turn: Turn) -> None:
     else:
         change = settings.change(turn.ctx, setting.name, word)
         texts = texts_in(change.language)
-        turn.toast(to_plain_text(texts.setting_changed(setting.name, word)))
-        _show_all(turn, texts, change.current, more=_is_on_more_page(turn, setting.name))
+        # The button on a group's greeting has no menu to update, and a new one would be sent to every member.
+        has_no_menu = turn.pressed is not None and not turn.private and turn.pressed_message is None
+        turn.toast(to_plain_text(texts.setting_changed(setting.name, word)), alert=has_no_menu)
+        if not has_no_menu:
+            _show_all(turn, texts, change.current, more=_is_on_more_page(turn, setting.name))
 
 
 def read_setting(
@@ -110,4 +113,9 @@ def _show_choices(turn: Turn, setting: Setting, value: str) -> None:
         texts.back(),
         f"/settings {_MORE_ARGUMENT}" if _is_on_more_page(turn, setting.name) else "/settings",
     )
-    turn.show(texts.setting(setting.name, local_time), menu(*arrange_in_rows(buttons), [back_button]))
+    first_row = (
+        [buttons.pop(0)] if setting.name == "daily" else []
+    )  # its long label would leave one time per row
+    turn.show(
+        texts.setting(setting.name, local_time), menu(first_row, *arrange_in_rows(buttons), [back_button])
+    )

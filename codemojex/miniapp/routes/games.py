@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import time
+from contextlib import suppress
 from typing import Annotated
 
 from aiohttp import web
@@ -16,9 +17,10 @@ from codemojex.miniapp.bodies import Body, check_choice
 from codemojex.miniapp.call import Call
 from codemojex.miniapp.errors import ApiError
 from codemojex.miniapp.responses import json_response, no_content
-from codemojex.play.actions.miniapp import games, guesses, views
+from codemojex.play.actions.miniapp import games, groups, guesses, views
 from codemojex.play.actions.miniapp.types import Entered, GameSnapshot, Notes
 from codemojex.play.actions.types import RequestedOptions
+from codemojex.texts.deep_links import parse_post_token
 
 _IDEMPOTENCY_KEY_PATTERN = re.compile(r"[A-Za-z0-9_-]{8,64}")
 
@@ -61,8 +63,13 @@ async def start_game(call: Call) -> web.Response:
 
 
 async def start_daily(call: Call) -> web.Response:
-    """Start or resume today's daily puzzle."""
-    return game_response(call, await call.run(games.daily))
+    """Start or resume today's daily puzzle. If a group's post opened the app, list the player there."""
+    game = await call.run(games.daily)
+    if (token := parse_post_token(call.launch.start_param)) is not None:
+        with suppress(ApiError):  # someone who is not known to be in the group plays unlisted
+            member = await call.services.groups.member(call.launch, token)
+            await call.services.runner.run(member, groups.enter_post)
+    return game_response(call, game)
 
 
 async def accept_challenge(call: Call) -> web.Response:

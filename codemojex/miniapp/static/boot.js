@@ -199,7 +199,8 @@
 
   /** Link to the game that this launch asks for. No link can lead to a group, so its launch offers a solo game. */
   function prepareChatLink() {
-    const payload = new URLSearchParams(initData).get("start_param") || startQuery || "";
+    const linked = new URLSearchParams(initData).get("start_param") || startQuery || "";
+    const payload = linked.startsWith("daily_g_") ? "daily" : linked;
     const isGroup = payload.startsWith("g_");
     const namesGame = /^(new|daily|(daily|c|r|game|rematch)_\w{1,32})$/.test(payload);
     window.launchTarget = { isGroup, payload: isGroup ? "new" : namesGame ? payload : "play" };

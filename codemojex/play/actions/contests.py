@@ -20,17 +20,29 @@ def post(ctx: Context) -> None:
 
 
 @action()
-def enter_post(ctx: Context, message_id: int) -> None:
-    """List the player on a post if it is open, and on today's if Play opens today's puzzle.
+def is_post(ctx: Context, message_id: int) -> bool:
+    """Return whether a message in the actor's group is a daily post."""
+    return posts.find(ctx.tx, ctx.actor.chat.id, message_id) is not None
 
-    Does nothing if the message is not a post.
+
+@action()
+def enter_post(ctx: Context, message_id: int | None = None) -> None:
+    """List the player on the post ``message_id`` if it is open, and on today's if Play opens today's puzzle.
+
+    Does nothing if the message is not a post. Without a message, it uses the posts of the actor's group or topic.
     """
     player = ctx.register()
-    if (pressed := posts.find(ctx.tx, ctx.actor.chat.id, message_id)) is None:
+    if message_id is None:
+        room = ctx.room()
+        _resume(ctx, room)
+        post_ids = set(contestants.open_post_ids(ctx.tx, [room.id], ctx.now, ctx.daily_day()))
+    elif (pressed := posts.find(ctx.tx, ctx.actor.chat.id, message_id)) is not None:
+        room = pressed.room
+        post_ids = {pressed.card_id}.intersection(_resume(ctx, room))
+    else:
         return
-    post_ids = {pressed.card_id}.intersection(_resume(ctx, pressed.room))
     if ctx.daily_day() == ctx.today:  # in the grace period, yesterday's post is still open too
-        post_ids.update(_open_posts(ctx, pressed.room, ctx.today))
+        post_ids.update(_open_posts(ctx, room, ctx.today))
     for card_id in sorted(post_ids):
         if posts.enter(ctx.tx, card_id, player.id, ctx.now):
             ctx.announce(cards.refresh(ctx.tx, ctx.rules.mint, ctx.now, card_id))
@@ -59,7 +71,7 @@ def leave(ctx: Context, chat_id: int) -> bool:
 
 @action(private_only=True)
 def memberships(ctx: Context) -> list[Membership]:
-    """Return the groups whose contests the player has joined."""
+    """Return the groups whose contests list the player."""
     return contestants.memberships(ctx.tx, ctx.player_id(), ctx.now)
 
 

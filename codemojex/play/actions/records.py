@@ -39,12 +39,14 @@ class Leaders:
     Attributes:
         viewer: None unless the actor is in their private chat.
         week: the table of the group's weekly contest, if it has one.
+        is_unused: the leaderboards are a group's, and it has never finished a race.
     """
 
     ratings: LeaderBoard
     points: PointsBoard
     viewer: ViewerStatus | None
     week: Week | None = None
+    is_unused: bool = False
 
 
 @action()
@@ -95,4 +97,7 @@ def leaderboard(ctx: Context, period: Period, *, of_chat: bool = False, name: st
     scope = actor.chat.id if of_chat else GLOBAL_SCOPE
     viewer = leaderboards.viewer_status(ctx.tx, actor.id) if actor.private else None
     week = current_week(ctx.tx, actor.chat.id, actor.thread_id) if of_chat else None
-    return Leaders(ratings, points_board(ctx.tx, scope, period, ctx.today, actor.id), viewer, week)
+    points = points_board(ctx.tx, scope, period, ctx.today, actor.id)
+    is_empty = of_chat and not (ratings.rows or points.rows)
+    is_unused = is_empty and not points_board(ctx.tx, scope, Period.ALL, ctx.today, actor.id).rows
+    return Leaders(ratings, points, viewer, week, is_unused)

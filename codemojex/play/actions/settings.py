@@ -74,11 +74,11 @@ def change(ctx: Context, name: str, value: str) -> ChangedSettings:
 
 def _plan_daily_post(ctx: Context, minute: int | None) -> None:
     room, rules = ctx.room(), ctx.rules
-    schedules.plan_daily(ctx.tx, room, ctx.now, rules.tz)
+    is_due = schedules.plan_daily(ctx.tx, room, ctx.now, rules.tz)
     if minute is not None:
         ctx.after_reply(
             lambda: ctx.announce(
-                *schedules.turn_on_daily(ctx.tx, room, minute, ctx.now, rules.mint, rules.rng, rules.tz)
+                *schedules.turn_on_daily(ctx.tx, room, is_due, ctx.now, rules.mint, rules.rng, rules.tz)
             )
         )
 

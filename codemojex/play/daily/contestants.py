@@ -20,7 +20,7 @@ from codemojex.play.people.sightings import LIFETIME, Presence
 from codemojex.play.rooms.rooms import has_private_chat, supergroup_ids
 from codemojex.store.predicates import any_row, is_still_open
 from codemojex.store.schema import cards as cards_
-from codemojex.store.schema import chats, contest_wins, contestants, days, entrants, games, players, rooms
+from codemojex.store.schema import chats, contest_wins, contestants, days, entrants, games, rooms, schedules
 from codemojex.store.statements import in_list, upsert
 
 _REFRESH_INTERVAL = timedelta(hours=1)  # a member's `seen_at` is rewritten at most this often
@@ -29,7 +29,11 @@ _MAX_LAPSES_PER_BATCH = 20
 
 
 class Membership(NamedTuple):
-    """A group that lists a player, in any of its topics. ``title`` is untrusted text."""
+    """A group that lists a player, in any of its topics: as a member, for a recent win, or on an open post.
+
+    Attributes:
+        title: untrusted text.
+    """
 
     chat_id: int
     title: str
@@ -75,11 +79,18 @@ def rooms_listing(tx: Connection, player_id: int, chat_id: int | None = None) ->
 
 
 def memberships(tx: Connection, player_id: int, now: datetime) -> list[Membership]:
-    """Return a player's groups by title, except those that have removed the bot."""
+    """Return the groups that list a player, by title, except those that have removed the bot."""
+    room_ids = rooms_listing(tx, player_id)
+    rows = tx.execute(_SELECT_GROUPS, {"player": player_id, "rooms": room_ids}) if room_ids else ()
     return [
-        Membership(row.id, row.title, now > row.seen_at + LIFETIME - _LAPSE_WARNING)
-        for row in tx.execute(_SELECT_GROUPS, {"player": player_id})
+        Membership(row.id, row.title, now > (row.seen_at or now) + LIFETIME - _LAPSE_WARNING) for row in rows
     ]
+
+
+def groups_showing(tx: Connection, player_id: int, day: str, until: datetime) -> set[int]:
+    """Return the ids of the groups whose post of ``day`` lists a player, or is scheduled to before ``until``."""
+    params = {"player": player_id, "rooms": rooms_listing(tx, player_id), "day": day, "until": until}
+    return set(tx.scalars(_SELECT_GROUPS_SHOWING, params))
 
 
 def any_finished_since(tx: Connection, room_id: int, day: str) -> bool:
@@ -126,7 +137,7 @@ def end_lapsed(
     params = {"before": now - LIFETIME, "limit": _MAX_LAPSES_PER_BATCH}
     refs, messages = [], {}
     for room_id, player_id in tx.execute(_SELECT_LAPSED.with_for_update(skip_locked=True), params).all():
-        group = tx.execute(_SELECT_GROUPS.where(rooms.c.id == room_id), {"player": player_id}).first()
+        group = tx.execute(_SELECT_GROUPS, {"player": player_id, "rooms": [room_id]}).first()
         refs += leave(tx, mint, now, player_id, [room_id])
         if group is not None and has_private_chat(tx, player_id):
             text = render(addressees.languages_by_chat(tx, [player_id])[player_id], group.title)
@@ -149,13 +160,29 @@ _SELECT_LISTING_ROOMS = union(
     select(contest_wins.c.room_id).where(contest_wins.c.player_id == bindparam("player")),
     select(_ENTERED_ROOM_ID.scalar_subquery()).where(entrants.c.player_id == bindparam("player")),
 )
+_IS_MEMBERSHIP = (contestants.c.room_id == rooms.c.id) & (contestants.c.player_id == bindparam("player"))
 _SELECT_GROUPS = (
     select(chats.c.id, chats.c.title, func.min(contestants.c.seen_at).label("seen_at"))
-    .select_from(contestants.join(players).join(rooms).join(chats, chats.c.id == rooms.c.chat_id))
-    .where(players.c.id == bindparam("player"), players.c.banned_at.is_(None))
-    .where(chats.c.unreachable_at.is_(None))
+    .select_from(rooms.join(chats, chats.c.id == rooms.c.chat_id).outerjoin(contestants, _IS_MEMBERSHIP))
+    .where(in_list(rooms.c.id, "rooms"), chats.c.unreachable_at.is_(None))
     .group_by(chats.c.title, chats.c.id)
     .order_by(chats.c.title, chats.c.id)
+)
+_DAILY_ID = select(games.c.id).join(rooms).where(rooms.c.day == bindparam("day")).correlate(None).limit(1)
+_IS_MEMBER = any_row(contestants.c.player_id, _IS_MEMBERSHIP, contestants.c.joined_day <= bindparam("day"))
+_IS_ENTRANT = any_row(
+    entrants.c.card_id, entrants.c.card_id == cards_.c.id, entrants.c.player_id == bindparam("player")
+)
+_IS_SCHEDULED = any_row(
+    schedules.c.room_id,
+    (schedules.c.room_id == rooms.c.id) & (schedules.c.kind == "daily"),
+    schedules.c.due_at < bindparam("until"),
+)
+_SELECT_GROUPS_SHOWING = (
+    select(rooms.c.chat_id)
+    .outerjoin_from(rooms, cards_, IS_POST_IN_ROOM & (cards_.c.game_id == _DAILY_ID.scalar_subquery()))
+    .where(in_list(rooms.c.id, "rooms"), _IS_MEMBER | _IS_ENTRANT)
+    .where((cards_.c.topic != cards.DELETED_POST) | (cards_.c.id.is_(None) & _IS_SCHEDULED))
 )
 _SELECT_A_FINISHER = (
     select(contestants.c.player_id)

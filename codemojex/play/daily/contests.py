@@ -16,7 +16,6 @@ from codemojex.game.duels import DuelResult
 from codemojex.game.friends import day_winners
 from codemojex.play.daily import daily
 from codemojex.play.outbox.cards import CardKind
-from codemojex.play.people.players import full_name
 from codemojex.store.predicates import any_row
 from codemojex.store.schema import (
     AnyRow,
@@ -33,7 +32,7 @@ from codemojex.store.schema import (
 )
 from codemojex.store.statements import in_list, upsert
 
-_WIN_RETENTION = timedelta(days=7)  # Monday's post shows the whole previous week
+_WIN_RETENTION = timedelta(days=15)  # the closed post of a Sunday may name the previous week's champion
 
 IS_POST_IN_ROOM = and_(
     cards.c.kind == CardKind.POST, cards.c.chat_id == rooms.c.chat_id, cards.c.thread_id == rooms.c.thread_id
@@ -47,7 +46,7 @@ class Entrant:
     """A player on a group's post.
 
     Attributes:
-        name: the full name. It is untrusted text and must be escaped.
+        name: untrusted text that must be escaped.
         guesses: the number of guesses needed to crack the code; 0 if they failed; None if they are still playing.
     """
 
@@ -55,11 +54,6 @@ class Entrant:
     name: str
     guesses: int | None
     hints: int = 0
-
-    @classmethod
-    def from_row(cls, row: AnyRow) -> Entrant:
-        """Convert a row with a player's id, names, guesses and hints."""
-        return cls(row.id, full_name(row.first_name, row.last_name), row.guesses, row.hints)
 
     @property
     def result(self) -> DuelResult:
@@ -71,7 +65,7 @@ def entrants_of(tx: Connection, room_id: int, game_id: int, day: str) -> list[En
     """Return the members who have finished a daily and the players who pressed Play on its post, best first."""
     rows = tx.execute(_SELECT_ENTRANTS, {"room": room_id, "game": game_id, "day": day})
     return sorted(
-        map(Entrant.from_row, rows),
+        (Entrant(*row) for row in rows),
         key=lambda each: (each.guesses is None, not each.guesses, each.result.cost),
     )
 
@@ -82,7 +76,7 @@ def lock(tx: Connection, room_id: int) -> AnyRow | None:
 
 
 def activate(tx: Connection, room_id: int, now: datetime, tz: str, idle_posts: int = 0) -> None:
-    """Record a post or a tap today, and start the contest if it is not running."""
+    """Record a scheduled post, a request or a tap today, and start the contest if it is not running."""
     today = local_day(now, tz)
     values = {"posted_day": today, "idle_posts": idle_posts, "open_day": day_before(today)}
     open_day = case(
@@ -179,7 +173,7 @@ _HINT_COUNT = select(func.count()).where(
     hints.c.game_id == bindparam("game"), hints.c.player_id == players.c.id
 )
 _SELECT_ENTRANTS = (
-    select(*players.c["id", "first_name", "last_name"], days.c.guesses, _HINT_COUNT.label("hints"))
+    select(*players.c["id", "first_name"], days.c.guesses, _HINT_COUNT.label("hints"))
     .join_from(_LISTED, players, players.c.id == _LISTED.c.player_id)
     .outerjoin(days, and_(days.c.player_id == players.c.id, _IS_THAT_DAY))
     .where(players.c.banned_at.is_(None))

@@ -1,4 +1,4 @@
-"""A group's daily post: sent on request or at the hour its admins chose, and updated as players finish.
+"""A group's daily post: sent on request, at the hour its admins chose, or else with a member's first result of the day.
 
 The post lists only the members of the group's contest, and players who pressed Play that day. Listing everyone who ever
 played in the group would reveal their private activity. A unique row limits a group to one post per day and topic, even
@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Collection
-from datetime import datetime
+from datetime import date, datetime, timedelta
 from functools import cache
 from typing import Any, NamedTuple
 
@@ -23,11 +23,14 @@ from codemojex.play.daily.contests import IS_POST_IN_ROOM, POST_ID
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
+from codemojex.play.people import preferences
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.rooms import COLUMNS, Room, as_room
+from codemojex.store.predicates import any_row
 from codemojex.store.schema import cards as cards_
+from codemojex.store.schema import chats, entrants, games, rooms
 from codemojex.store.schema import contestants as contestants_
-from codemojex.store.schema import entrants, games, rooms
+from codemojex.store.schema import contests as contests_
 from codemojex.store.statements import in_list, pair_in_list, upsert
 
 MAX_IDLE_POSTS = 7
@@ -92,6 +95,18 @@ def publish_scheduled(
     return publish(tx, room, opener, now, mint, rng, tz, priority=Priority.BULK)
 
 
+def create_for_members(tx: Connection, game_id: int, day: str, player_ids: Collection[int]) -> None:
+    """Create today's post in the groups of these members, who have just finished the daily. `refresh` sends it.
+
+    A group gets none if its admins have set `daily`, or if nobody has tapped or asked for a post for a week.
+    """
+    since = (date.fromisoformat(day) - timedelta(days=MAX_IDLE_POSTS)).isoformat()
+    params = {"game": game_id, "players": player_ids, "since": since}
+    for room in tx.execute(_SELECT_ROOMS_WITHOUT_POST, params).all():
+        if not preferences.is_set(room, "daily", room.thread_id):
+            cards.get_or_create_post(tx, game_id, room.chat_id, room.thread_id)
+
+
 def find(tx: Connection, chat_id: int, message_id: int) -> PostRef | None:
     """Return the post that a message shows, if any."""
     row = tx.execute(_SELECT_POST, {"chat": chat_id, "message": message_id}).one_or_none()
@@ -139,6 +154,15 @@ _POSTS_OF_MEMBERS = (
     .where(in_list(contestants_.c.player_id, "players"))
 )
 _SELECT_POSTS_OF_FINISHERS = union(_POSTS_OF_ENTRANTS, _POSTS_OF_MEMBERS)
+_HAS_POST = any_row(cards_.c.id, IS_POST_IN_ROOM, cards_.c.game_id == bindparam("game"))
+_SELECT_ROOMS_WITHOUT_POST = (
+    select(rooms.c.chat_id, rooms.c.thread_id, chats.c.settings)
+    .select_from(contestants_.join(rooms).join(contests_).join(chats, chats.c.id == rooms.c.chat_id))
+    .where(in_list(contestants_.c.player_id, "players"), ~_HAS_POST)
+    .where(contests_.c.posted_day >= bindparam("since"), chats.c.unreachable_at.is_(None))
+    .distinct()
+    .order_by(rooms.c.chat_id, rooms.c.thread_id)
+)
 _SELECT_POST = (
     select(cards_.c.id.label("card_id"), *COLUMNS)
     .join_from(cards_, rooms, IS_POST_IN_ROOM)

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
-from datetime import datetime
+from datetime import UTC, datetime
 
 from sqlalchemy import Connection
 
 from codemojex.game.calendar import day_before
 from codemojex.game.friends import Progress
-from codemojex.play.daily.contestants import Membership, memberships
+from codemojex.play.daily.contestants import Membership, groups_showing, memberships
 from codemojex.play.friends import comparison, friendships, links
 from codemojex.play.friends.comparison import FriendResult
 from codemojex.play.friends.friendships import Contact
@@ -35,6 +35,7 @@ class News:
         invitation: the link that brought the recipient to this daily, if they have not answered it.
         joined_ids: the friends who accepted the recipient's link on that day.
         groups: the groups whose contests list the recipient.
+        showing_ids: the ids of those whose post shows this result.
     """
 
     results: Sequence[FriendResult] = ()
@@ -44,6 +45,7 @@ class News:
     invitation: Invitation | None = None
     joined_ids: Collection[int] = ()
     groups: Sequence[Membership] = ()
+    showing_ids: Collection[int] = ()
 
     @property
     def newsmakers(self) -> list[FriendResult]:
@@ -64,8 +66,11 @@ def with_news(tx: Connection, notice: Notice, now: datetime) -> Notice | None:
     if notice.kind not in (kinds.DAILY_DONE.name, kinds.REMINDER.name) or "day" not in notice.data:
         return notice
     player_id, day = notice.chat_id, notice.data["day"]  # a private chat has the id of its player
-    is_result = notice.kind == kinds.DAILY_DONE.name
-    news = _result_news(tx, player_id, day, now) if is_result else _reminder_news(tx, player_id, day)
+    if notice.kind == kinds.DAILY_DONE.name:
+        ends_at = datetime.fromtimestamp(notice.data.get("next_at") or 0, UTC)
+        news = _result_news(tx, player_id, day, ends_at, now)
+    else:
+        news = _reminder_news(tx, player_id, day)
     return notice._replace(data={**notice.data, "news": news})
 
 
@@ -80,13 +85,15 @@ def _complete_report(tx: Connection, notice: Notice) -> Notice | None:
     return notice._replace(data={**data, "news": news, "edits": message_id}) if news.newsmakers else None
 
 
-def _result_news(tx: Connection, player_id: int, day: str, now: datetime) -> News:
+def _result_news(tx: Connection, player_id: int, day: str, ends_at: datetime, now: datetime) -> News:
+    groups = memberships(tx, player_id, now)
     return News(
         comparison.compare(tx, player_id, day),
         distribution=comparison.distribution(tx, day),
         requests=friendships.received_requests(tx, player_id),
         invitation=links.open_invitation(tx, player_id, day, now),
-        groups=memberships(tx, player_id, now),
+        groups=groups,
+        showing_ids=groups_showing(tx, player_id, day, ends_at) if groups else (),
     )
 
 

@@ -101,29 +101,32 @@ def find_due_starts(tx: Connection, now: datetime) -> list[ScheduledStart]:
     ]
 
 
-def plan_daily(tx: Connection, room: Room, now: datetime, tz: str) -> None:
+def plan_daily(tx: Connection, room: Room, now: datetime, tz: str) -> bool:
     """Schedule the daily post at the time that a group or topic has chosen, or cancel it if there is none.
 
     Args:
         now: the earliest time for the post.
         tz: DAILY_TZ, the time zone of the chosen time.
+
+    Returns:
+        Whether today's post is due, because that time has passed.
     """
     chosen_settings = {} if room.chat_id is None else preferences.chosen(tx, room.chat_id, room.thread_id)
     minute = read_clock(chosen_settings.get("daily", ""))
     if minute is None:
         tx.execute(_DELETE_SCHEDULE, {"room": room.id, "kind": ScheduleKind.DAILY})
-    else:
-        _schedule(tx, room.id, ScheduleKind.DAILY, next_at(minute, now, tz))
+        return False
+    due_at = next_at(minute, now, tz)
+    _schedule(tx, room.id, ScheduleKind.DAILY, due_at)
+    return local_day(due_at, tz) != local_day(now, tz)
 
 
 def turn_on_daily(
-    tx: Connection, room: Room, minute: int, now: datetime, mint: Mint, rng: RandomSource, tz: str
+    tx: Connection, room: Room, is_due: bool, now: datetime, mint: Mint, rng: RandomSource, tz: str
 ) -> list[NoticeRef]:
-    """End any pause of a room's daily posts, and post today's at once unless ``minute`` is still to come."""
+    """End any pause of a room's daily posts, and post today's at once if it ``is_due``."""
     contests.activate(tx, room.id, now, tz, idle_posts=1)  # today's post is the first
-    if local_day(next_at(minute, now, tz), tz) == local_day(now, tz):
-        return []
-    return posts.publish(tx, room, _placeholder_player(tx, now), now, mint, rng, tz)
+    return posts.publish(tx, room, _placeholder_player(tx, now), now, mint, rng, tz) if is_due else []
 
 
 def run_scheduled(
@@ -141,15 +144,12 @@ def run_scheduled(
     if room is None or room.chat_id is None:
         return []
     if start.kind is ScheduleKind.DAILY:
-        # Schedule the next post first, because today's may be skipped below.
-        plan_daily(tx, room, now + timedelta.resolution, tz)
-    if not rooms.is_bot_in_group(tx, room.chat_id):
-        return []  # the bot was removed from the group
-    if start.kind is ScheduleKind.DAILY:
-        if local_day(start.due_at, tz) != local_day(now, tz):
+        # After days offline, the start is an earlier day's. Today's post replaces it if its time has passed too.
+        is_due = plan_daily(tx, room, now + timedelta.resolution, tz)
+        if not (is_due and rooms.is_bot_in_group(tx, room.chat_id)):
             return []
         return posts.publish_scheduled(tx, room, _placeholder_player(tx, now), now, mint, config.rng, tz)
-    if now - start.due_at > _MAX_DELAY:
+    if now - start.due_at > _MAX_DELAY or not rooms.is_bot_in_group(tx, room.chat_id):
         return []
     return _open_next_round(tx, room, room.chat_id, now, mint, config)
 

@@ -14,6 +14,7 @@ from typing import Any
 
 from sqlalchemy import ColumnElement, Connection, Integer, bindparam, case, func, select, update
 
+from codemojex.game.calendar import local_day
 from codemojex.game.modes import Mode, feedback
 from codemojex.game.scoring import Score, percent
 from codemojex.game.scoring import score as score_guess
@@ -277,6 +278,10 @@ def _write_notices(
     # Sending the last result removes the daily card's buttons. Mini App results are not sent, so refresh those cards.
     app_players = {(result.player_id, result.game_id) for result in dailies if result.in_app}
     refs += cards.refresh_composers(tx, mint, now, finishers & app_players)
+    today = local_day(now, tz)
+    todays = [each for each in dailies if each.day == today and (each.player_id, each.game_id) in finishers]
+    if todays:
+        posts.create_for_members(tx, todays[0].game_id, today, {each.player_id for each in todays})
     return refs + posts.refresh(tx, mint, now, finishers)
 
 

@@ -18,6 +18,7 @@ from sqlalchemy import (
     Connection,
     Result,
     bindparam,
+    case,
     delete,
     false,
     func,
@@ -50,6 +51,9 @@ from codemojex.store.statements import in_list, pair_in_list_by_index, upsert
 # Notice data that requests sending the card as a new message, which replaces its current message.
 REPOST: CardUpdate = {"anew": True}
 FINAL: CardUpdate = {"last": True}  # notice data: the game is over, so this is the card's final update
+
+DELETED_POST = -1
+"""The `Card.topic` of a daily post that the group has deleted. Unlike a board, it is sent again only on request."""
 
 # This must match the condition of uq_notices_card_waiting exactly, or the database will not use that index.
 _NEVER_SENT_SQL = "card_id IS NOT NULL AND sent_at IS NULL AND failure IS NULL AND sends = 0"
@@ -549,9 +553,10 @@ _MARK_SHOWN = (
 
 
 def mark_vanished(tx: Connection, card_id: int, message_id: int) -> None:
-    """Record that a card's message no longer exists, so that the card is sent again without the usual cooldown."""
+    """Record that a card's message no longer exists, so that a new one can be sent without the usual cooldown."""
     is_current_message = (cards.c.id == card_id) & (cards.c.message_id == message_id)
-    tx.execute(update(cards).where(is_current_message).values(message_id=None, shown_at=None))
+    topic = case((cards.c.kind == CardKind.POST, DELETED_POST), else_=cards.c.topic)
+    tx.execute(update(cards).where(is_current_message).values(message_id=None, shown_at=None, topic=topic))
 
 
 def withdraw(tx: Connection, ids: Sequence[str]) -> None:

@@ -9,7 +9,7 @@ from datetime import datetime
 from sqlalchemy import Connection, delete, select, update
 
 from codemojex.store.deployment import maintenance_at
-from codemojex.store.schema import bans, contestants, players
+from codemojex.store.schema import bans, contest_wins, contestants, entrants, players
 from codemojex.store.statements import upsert
 
 
@@ -42,13 +42,14 @@ def load_gate(tx: Connection) -> Gate:
 
 
 def ban(tx: Connection, player_id: int, mark: str, now: datetime) -> bool:
-    """Ban a player, and end their contest memberships. Return False if they were already banned.
+    """Ban a player, and remove them from all contests. Return False if they were already banned.
 
     The ban survives the deletion of their data.
     """
     conditions = players.c.id == player_id, players.c.banned_at.is_(None)
     tx.execute(update(players).where(*conditions).values(banned_at=now))
-    tx.execute(delete(contestants).where(contestants.c.player_id == player_id))
+    for table in (contestants, contest_wins, entrants):
+        tx.execute(delete(table).where(table.c.player_id == player_id))
     statement = upsert(tx.dialect.name, bans).values(mark=mark, banned_at=now).on_conflict_do_nothing()
     return tx.execute(statement.returning(bans.c.mark)).first() is not None
 

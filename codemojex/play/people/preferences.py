@@ -118,8 +118,8 @@ GROUP_CHAT_SETTINGS = _by_name(
     Setting("next", _identity_mapping(["off", "on"]), "off", per_topic=True),
     Setting(
         "daily",
-        _identity_mapping(["off", *_DAILY_POST_TIMES]),
-        "off",
+        {"auto": None, **_identity_mapping(["off", *_DAILY_POST_TIMES])},
+        "auto",
         per_topic=True,
         inherited=False,
         parse_other=_parse_time,
@@ -208,6 +208,11 @@ def is_chosen(group: _HasSettings, name: str, word: str, thread_id: int = 0) -> 
     if group.settings is None:
         return False
     return _chosen_value(json.loads(group.settings), GROUP_CHAT_SETTINGS[name], thread_id) == word
+
+
+def is_set(group: _HasSettings, name: str, thread_id: int = 0) -> bool:
+    """Return whether a group or topic has chosen a value for the setting ``name``."""
+    return _chosen_value(json.loads(group.settings or "{}"), GROUP_CHAT_SETTINGS[name], thread_id) is not None
 
 
 _SELECT_GROUP_SETTINGS = select(chats.c.id, chats.c.settings).where(

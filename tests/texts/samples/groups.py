@@ -17,21 +17,30 @@ def samples(texts: Texts, name: str) -> list[Html]:
         texts.board_moved(),
         texts.contest_lapsed(name),
         *map(texts.say, ("contest-joined", "contest-not-member")),
+        *(texts.contest_offer(subject, "/daily")[0] for subject in ("play", "join", "leave", "schedule")),
         *(text for size in (0, 1, 2_000) for text in _contest(texts, name, size)),
     ]
 
 
 def _contest(texts: Texts, name: str, size: int) -> list[Html]:
     tied = [Entrant(n, name, 10 + n % 2, 2 - n % 2) for n in range(size)]
-    yesterday, game = DayResult("🍎" * 5, size, size, tied), makers.game()
-    weeks = [Week([WeekRow(n, name, 6) for n in range(size)], is_over, size) for is_over in (False, True)]
+    yesterday, game = DayResult("🍎" * 5, size, size), makers.game()
+    rows = [WeekRow(n, name, 6) for n in range(size)]
+    weeks = [Week(rows, champions, size) for champions in ((), rows)]
     groups = [Membership(-n, name, lapses_soon=True) for n in range(size)]
+    posts = [
+        PostView(each, "2026-11-29", tied, yesterday, week, size, not size, tied, range(size))
+        for each in (game, makers.game(closed=True))
+        for week in weeks
+    ]
     return [
         *(
-            texts.post(PostView(game, "2026-11-29", tied, yesterday, week, size, not size)).text
-            for week in weeks
+            texts.post(view, link).text
+            for view in posts
+            for link in (None, "https://t.me/bot?startapp=daily")
         ),
+        *(texts.top_without_races(Html(""), week)[0] for week in weeks),
         *(texts.top(LeaderBoard(()), name, Period.MONTH, week=week) for week in weeks),
         texts.contest_menu(groups, has_left=True)[0],
-        texts.notice("daily_done", makers.finished(news=News(groups=groups))),
+        texts.notice("daily_done", makers.finished(news=News(groups=groups, showing_ids=range(-size, 1)))),
     ]

@@ -1,7 +1,8 @@
-"""The Mini App's actions on the group whose link opened it. They register no player."""
+"""The Mini App's actions on the group whose link opened it."""
 
 from __future__ import annotations
 
+from codemojex.play.actions import contests
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
@@ -30,3 +31,11 @@ def record_presence(ctx: Context, group_id: int, presence: Presence) -> None:
     """Store Telegram's answer about the actor's membership of a group."""
     sightings.record(ctx.tx, [Sighting(ctx.rules.mark(ctx.actor.id), group_id, presence)], {}, ctx.now)
     ctx.announce(*contestants.observe(ctx.tx, ctx.rules.mint, ctx.now, {(ctx.actor.id, group_id): presence}))
+
+
+@action(cost=())
+def enter_post(ctx: Context) -> None:
+    """Treat the launch from a daily post as a tap on its Play button. The actor must be a member of the group."""
+    contests.enter_post(ctx)
+    presences = {(ctx.actor.id, ctx.actor.chat.id): Presence.PRESENT}
+    ctx.announce(*contestants.observe(ctx.tx, ctx.rules.mint, ctx.now, presences))

@@ -50,7 +50,8 @@ button-today = 📅 Today's puzzle
 
 ## A group's daily post.
 
-post-how = Tap Play to solve it in private. Your result will show up here, spoiler-free.
+post-how = Tap Play to solve it in private. Your result shows up here, spoiler-free. The fewest guesses win the day, and every win counts for the week.
+post-how-app = Tap Play or Open app to solve it in private. Either way, your result shows up here, spoiler-free. The fewest guesses win the day, and every win counts for the week.
 post-playing =
     { $n ->
         [1] ⏳ 1 player is still guessing.
@@ -64,6 +65,7 @@ post-yesterday =
 post-over =
     📅 <b>The daily puzzle for { $day } has ended.</b>
     The code was { $symbols }
+post-next = Tap Play for today's puzzle. Your result will show up in this group.
 
 ## The time left until an event.
 

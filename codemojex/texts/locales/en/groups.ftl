@@ -6,8 +6,8 @@ board-moved = ⬇️ The board is now further down the chat. Tap /board to see i
 contest-join = 🏅 Join the contest
 contest-invitation =
     { $n ->
-        [0] Join the weekly contest to share your result here every day. The fewest guesses win!
-       *[other] 👥 Players in the weekly contest: { NUMBER($n) }. Join to make your wins count and share your result here every day.
+        [0] Join the contest to be listed here every day, wherever you play.
+       *[other] 👥 Players who joined: { NUMBER($n) }. Join to be listed here every day, wherever you play.
     }
 # Shown in a dialog, which holds 200 characters.
 contest-joined = 🏅 You're in! Each day this group sees your name and how many guesses and hints you used, wherever you play. A hint counts as a guess. To stop, send <code>/daily leave</code>.
@@ -15,6 +15,11 @@ contest-day-won =
     { $n ->
         [1] 👑 <b>{ $names }</b> won yesterday with { $score }.
        *[other] 👑 <b>{ $names }</b> won yesterday with { $score }.
+    }
+contest-day-won-on =
+    { $n ->
+        [1] 👑 <b>{ $names }</b> won on { $day } with { $score }.
+       *[other] 👑 <b>{ $names }</b> won on { $day } with { $score }.
     }
 contest-with-hints = { $score }, counting hints
 contest-week-won =
@@ -35,9 +40,17 @@ contest-no-races = 🏁 Want to race each other right now? Send /new.
 contest-listed = 👥 Your result is shared with { $groups }.
 contest-lapsing = ⏳ Still in { $groups }? Tap Play on the daily post there to stay in the contest.
 contest-groups = 👥 My groups
-contest-menu = 👥 These groups see your daily result. If you leave a contest, you lose your wins in it, but stay in the group.
+contest-menu = 👥 These groups list your daily results or wins. If you leave a contest, you lose your wins in it, but stay in the group.
 contest-leave = Leave contest: { $group }
 contest-left = You've left the contest. The group no longer sees your results.
 contest-not-member = You're not in this group's contest.
 contest-none = You're not in any group's contest. To join one, send /daily in the group.
 contest-lapsed = 👥 I haven't seen you in <b>{ $group }</b> for 30 days, so I've stopped sharing your results there. To come back, tap Join on its daily post.
+contest-offer-play = 📅 No spoilers here! Tap Play to solve today's puzzle in private. Your result will show up on the daily post.
+    .button = { button-daily }
+contest-offer-join = 🏅 Join this group's contest, and your daily result is listed here every day, wherever you play.
+    .button = { contest-join }
+contest-offer-leave = If you leave this group's contest, it stops listing you and you lose your wins in it.
+    .button = Leave the contest
+contest-offer-schedule = 📅 An admin can choose when I post the daily puzzle here, or turn the posts off.
+    .button = ⚙️ Daily post

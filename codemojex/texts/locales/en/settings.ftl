@@ -66,6 +66,7 @@ setting-daily = Daily post
 setting-daily-about =
     Choose when I post the daily puzzle here. The post shows who has finished it, and reveals the code the next day.
     You can also type a time: <code>/settings daily 19:30</code>. In my time zone, it's { $clock } now.
+setting-daily-auto = when someone plays
 setting-daily-off = off
 setting-coach = Coach
 setting-coach-about = Choose when players can use /coach. Tips are private and use only the player's own guesses.
@@ -93,7 +94,7 @@ privacy =
     • Your games, guesses, hints, pins, notes and votes
     • Your settings, time zone, streak, points and rankings
     • The rooms you've joined, your friends and your friend links
-    • The group contests you've joined, and your recent wins. Those groups see your daily results
+    • The group contests you've joined, the daily posts you've played from, and your wins there in the last 15 days. Those groups see these results
     • Which groups I've seen you in, or seen you leave, in the last 30 days. A record that you left or were muted stays that long even if you delete your data
     • Messages I've sent you or am about to send
     • Messages I couldn't process

@@ -49,7 +49,8 @@ button-today = 📅 Reto de hoy
 
 ## La publicación diaria de un grupo.
 
-post-how = Toca Jugar para resolverlo por privado. Tu resultado aparecerá aquí, sin spoilers.
+post-how = Toca Jugar para resolverlo por privado. Tu resultado aparecerá aquí, sin spoilers. Gana el día quien use menos intentos, y cada victoria cuenta para la semana.
+post-how-app = Toca Jugar o abre la app para resolverlo por privado. En ambos casos, tu resultado aparecerá aquí, sin spoilers. Gana el día quien use menos intentos, y cada victoria cuenta para la semana.
 post-playing =
     { $n ->
         [one] ⏳ { $n } persona sigue jugando.
@@ -63,6 +64,7 @@ post-yesterday =
 post-over =
     📅 <b>Terminó el reto del { $day }.</b>
     El código era { $symbols }
+post-next = Toca Jugar para el reto de hoy. Tu resultado aparecerá en este grupo.
 
 ## El tiempo que falta para algo.
 

@@ -7,14 +7,19 @@ board-moved = ⬇️ El tablero está ahora más abajo. Toca /board para verlo.
 contest-join = 🏅 Unirme al torneo
 contest-invitation =
     { $n ->
-        [0] Únete al torneo semanal para compartir aquí cada día cuántos intentos y pistas usaste. Gana el día quien use menos.
-       *[other] 👥 Participantes del torneo semanal: { NUMBER($n) }. Únete para sumar victorias y compartir aquí tu resultado cada día.
+        [0] Únete al torneo para aparecer aquí cada día, juegues donde juegues.
+       *[other] 👥 Participantes del torneo: { NUMBER($n) }. Únete para aparecer aquí cada día, juegues donde juegues.
     }
 contest-joined = 🏅 ¡Ya participas! Cada día este grupo verá tu nombre y cuántos intentos y pistas usaste, juegues donde juegues. Una pista cuenta como un intento. Para salir, envía <code>/daily leave</code>.
 contest-day-won =
     { $n ->
         [1] 👑 Ayer ganó <b>{ $names }</b> con { $score }.
        *[other] 👑 Ayer ganaron <b>{ $names }</b> con { $score }.
+    }
+contest-day-won-on =
+    { $n ->
+        [1] 👑 El { $day } ganó <b>{ $names }</b> con { $score }.
+       *[other] 👑 El { $day } ganaron <b>{ $names }</b> con { $score }.
     }
 contest-with-hints = { $score }, contando las pistas
 contest-week-won =
@@ -35,9 +40,17 @@ contest-no-races = 🏁 ¿Una carrera ahora mismo? Envía /new.
 contest-listed = 👥 Tu resultado se comparte con { $groups }.
 contest-lapsing = ⏳ ¿Sigues en { $groups }? Toca Jugar en su publicación diaria para seguir en el torneo.
 contest-groups = 👥 Mis grupos
-contest-menu = 👥 Estos grupos ven tu resultado diario. Si sales de un torneo, pierdes tus victorias en él, pero sigues en el grupo.
+contest-menu = 👥 Estos grupos muestran tus resultados diarios o tus victorias. Si sales de un torneo, pierdes tus victorias en él, pero sigues en el grupo.
 contest-leave = Salir del torneo: { $group }
 contest-left = Saliste del torneo. El grupo ya no ve tus resultados.
 contest-not-member = No participas en el torneo de este grupo.
 contest-none = No participas en ningún torneo. Para unirte a uno, envía /daily en el grupo.
 contest-lapsed = 👥 Hace 30 días que no te veo en <b>{ $group }</b>, así que dejé de compartir allí tus resultados. Para volver, toca Unirme en su publicación diaria.
+contest-offer-play = 📅 ¡Aquí, nada de spoilers! Toca Jugar para resolver el reto de hoy por privado. Tu resultado aparecerá en la publicación diaria.
+    .button = { button-daily }
+contest-offer-join = 🏅 Únete al torneo de este grupo y tu resultado diario aparecerá aquí cada día, juegues donde juegues.
+    .button = { contest-join }
+contest-offer-leave = Si sales del torneo de este grupo, dejas de aparecer en él y pierdes tus victorias.
+    .button = Salir del torneo
+contest-offer-schedule = 📅 Un admin puede elegir cuándo publico aquí el reto diario, o desactivar las publicaciones.
+    .button = ⚙️ Publicación diaria

@@ -66,6 +66,7 @@ setting-daily = Publicar el reto
 setting-daily-about =
     Elige cuándo publico aquí el reto diario. La publicación muestra quién lo terminó y revela el código al día siguiente.
     También puedes escribir una hora: <code>/settings daily 19:30</code>. Mi reloj marca ahora { $clock }.
+setting-daily-auto = si alguien juega
 setting-daily-off = no
 setting-coach = Entrenador
 setting-coach-about = Elige cuándo se puede usar /coach. Los consejos son privados y solo se basan en los intentos de quien los pide.
@@ -93,7 +94,7 @@ privacy =
     • Tus partidas, intentos, pistas, emojis fijados, notas y votos
     • Tus ajustes, zona horaria, racha, puntos y clasificaciones
     • Las salas a las que te uniste, tus amigos y tus enlaces para amigos
-    • Los torneos de grupo a los que te uniste y tus victorias recientes. Esos grupos ven tus resultados diarios
+    • Los torneos de grupo a los que te uniste, las publicaciones diarias desde las que jugaste y tus victorias allí en los últimos 15 días. Esos grupos ven esos resultados
     • En qué grupos te vi, o de cuáles saliste, en los últimos 30 días. Si saliste o te silenciaron, lo recuerdo ese tiempo aunque elimines tus datos
     • Los mensajes que te envié o estoy por enviarte
     • Los mensajes que no pude procesar

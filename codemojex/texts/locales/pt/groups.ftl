@@ -6,14 +6,19 @@ board-moved = ⬇️ O tabuleiro agora está mais abaixo no chat. Toque em /boar
 contest-join = 🏅 Entrar no torneio
 contest-invitation =
     { $n ->
-        [0] Entre no torneio semanal para mostrar aqui todo dia quantos palpites e dicas você usou. Vence o dia quem usar menos.
-       *[other] 👥 Participantes do torneio semanal: { NUMBER($n) }. Entre para somar vitórias e mostrar seu resultado aqui todo dia.
+        [0] Entre no torneio para aparecer aqui todo dia, onde quer que jogue.
+       *[other] 👥 Participantes do torneio: { NUMBER($n) }. Entre para aparecer aqui todo dia, onde quer que jogue.
     }
 contest-joined = 🏅 Você entrou! Todo dia este grupo vê seu nome e quantos palpites e dicas você usou, onde quer que jogue. Uma dica conta como um palpite. Para sair, mande <code>/daily leave</code>.
 contest-day-won =
     { $n ->
         [1] 👑 <b>{ $names }</b> venceu ontem com { $score }.
        *[other] 👑 <b>{ $names }</b> venceram ontem com { $score }.
+    }
+contest-day-won-on =
+    { $n ->
+        [1] 👑 <b>{ $names }</b> venceu em { $day } com { $score }.
+       *[other] 👑 <b>{ $names }</b> venceram em { $day } com { $score }.
     }
 contest-with-hints = { $score }, contando as dicas
 contest-week-won =
@@ -34,9 +39,17 @@ contest-no-races = 🏁 Que tal uma corrida agora? Mande /new.
 contest-listed = 👥 Seu resultado é compartilhado com { $groups }.
 contest-lapsing = ⏳ Ainda está em { $groups }? Toque em Jogar no post diário de lá para continuar no torneio.
 contest-groups = 👥 Meus grupos
-contest-menu = 👥 Estes grupos veem seu resultado diário. Se sair de um torneio, você perde as vitórias nele, mas continua no grupo.
+contest-menu = 👥 Estes grupos mostram seus resultados diários ou suas vitórias. Se sair de um torneio, você perde as vitórias nele, mas continua no grupo.
 contest-leave = Sair do torneio: { $group }
 contest-left = Você saiu do torneio. O grupo não vê mais seus resultados.
 contest-not-member = Você não está no torneio deste grupo.
 contest-none = Você não está em nenhum torneio. Para entrar em um, mande /daily no grupo.
 contest-lapsed = 👥 Faz 30 dias que não vejo você em <b>{ $group }</b>, então parei de mostrar seus resultados lá. Para voltar, toque em Entrar no post diário do grupo.
+contest-offer-play = 📅 Sem spoilers aqui! Toque em Jogar para resolver o enigma de hoje no privado. Seu resultado vai aparecer no post diário.
+    .button = { button-daily }
+contest-offer-join = 🏅 Entre no torneio deste grupo, e seu resultado aparece aqui todo dia, onde quer que você jogue.
+    .button = { contest-join }
+contest-offer-leave = Se sair do torneio deste grupo, você deixa de aparecer nele e perde suas vitórias.
+    .button = Sair do torneio
+contest-offer-schedule = 📅 Um admin pode escolher quando eu publico o enigma do dia aqui, ou desligar os posts.
+    .button = ⚙️ Post diário

@@ -66,6 +66,7 @@ setting-daily = Post diário
 setting-daily-about =
     Escolha quando eu publico o enigma do dia aqui. O post mostra quem já terminou e revela o código no dia seguinte.
     Você também pode digitar um horário: <code>/settings daily 19:30</code>. No meu fuso, agora são { $clock }.
+setting-daily-auto = se alguém jogar
 setting-daily-off = não
 setting-coach = Treinador
 setting-coach-about = Escolha quando dá para usar /coach. Os conselhos são privados e só consideram os palpites de quem pediu.
@@ -93,7 +94,7 @@ privacy =
     • Suas partidas, palpites, dicas, emojis fixados, notas e votos
     • Seus ajustes, fuso horário, sequência, pontos e colocações no ranking
     • As salas em que você entrou, seus amigos e seus links de amizade
-    • Os torneios de grupo em que você entrou e suas vitórias recentes. Esses grupos veem seus resultados diários
+    • Os torneios de grupo em que você entrou, os posts diários pelos quais jogou e suas vitórias lá nos últimos 15 dias. Esses grupos veem esses resultados
     • Em quais grupos vi você, ou de quais você saiu, nos últimos 30 dias. Se você saiu ou teve as mensagens bloqueadas, guardo isso por esse prazo mesmo que apague seus dados
     • As mensagens que mandei ou vou mandar para você
     • As mensagens que não consegui processar
