@@ -30,13 +30,17 @@ def render_chart(language: Language, distribution: Mapping[int, int], own_guesse
     lines = [language.say("daily-chart", player_count)]
     for guess_range in (*_GUESS_RANGES, None):
         if counts[guess_range]:
-            cells = math.ceil(_BAR_CELLS * counts[guess_range] / max(counts.values()))
             label = _label(language, guess_range, max(1, round(100 * counts[guess_range] / player_count)))
             if guess_range == _range_of(own_guesses or 0):
                 label = language.say("daily-chart-you", label=label)
-            # The bar comes first, because labels of different widths would misalign it.
-            lines.append(Html(f"{'▰' * cells}{'▱' * (_BAR_CELLS - cells)} {label}"))
+            lines.append(chart_row(counts[guess_range], max(counts.values()), label))
     return rows(*lines)
+
+
+def chart_row(count: int, highest_count: int, label: str) -> Html:
+    """Draw a bar and its label. The bar comes first, because labels of different widths would misalign it."""
+    cells = math.ceil(_BAR_CELLS * count / highest_count)
+    return Html(f"{'▰' * cells}{'▱' * (_BAR_CELLS - cells)} {label}")
 
 
 def _range_of(guesses: int) -> range | None:

@@ -17,26 +17,23 @@ from codemojex.play.views.posts import Week
 from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView
 from codemojex.texts import cards, contests, daily, options
 from codemojex.texts.buttons import menu
+from codemojex.texts.daily_chart import chart_row
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html, collapsed_quote, fits_in_message
 
 _SEPARATOR = " · "
 _NO_POINTS = PointsBoard(())
-_BAR, _MAX_BAR_WIDTH = "█", 12  # the width lets a row fit on a narrow phone screen
 
 
 class PeopleTexts(TextsMixin):
     """The replies to /stats and /top."""
 
-    def stats(
-        self, view: StatsView, level: Level | None = None, name: Html | None = None, *, bars: bool = True
-    ) -> Html:
+    def stats(self, view: StatsView, level: Level | None = None, name: Html | None = None) -> Html:
         """Return a player's key statistics, a chart of guesses, and their totals in a collapsed quote.
 
         Args:
             level: the level to chart. The default is the one played most.
             name: the player's name, in a group.
-            bars: if False, describe the chart in words for a screen reader.
         """
         heading = self._say("stats") if name is None else self._say("stats-of", name=name)
         streak = view.streak
@@ -57,7 +54,7 @@ class PeopleTexts(TextsMixin):
         if view.group_games:
             lines.append(self._say("stats-together", view.group_games, first=view.group_wins))
         chart_stats = _level_to_chart(view, level)
-        chart = "" if chart_stats is None else _guess_chart(self._language, chart_stats, bars=bars)
+        chart = "" if chart_stats is None else _guess_chart(self._language, chart_stats)
         return join_paragraphs(rows(heading, *lines), chart, self._totals(view))
 
     def stats_buttons(
@@ -241,29 +238,21 @@ def _level_to_chart(view: StatsView, level: Level | None) -> LevelStats | None:
     return requested_stats or max(view.levels, key=lambda stats: stats.games, default=None)
 
 
-def _guess_chart(language: Language, stats: LevelStats, *, bars: bool) -> Html:
-    """Chart how many guesses the player needed per game at one level, as bars or in words."""
+def _guess_chart(language: Language, stats: LevelStats) -> Html:
+    """Chart how many guesses the player needed per game at one level."""
     level = stats.level
     level_description = language.say(
         "level", name=options.name(language, level), places=level.places, size=level.size
     )
     heading = language.say("stats-guesses-needed", level=level_description)
-    numbers = range(min(stats.cracked, default=1), max(stats.cracked, default=0) + 1)
-    counts = [(n, stats.cracked.get(n, 0)) for n in numbers]
-    if not bars:
-        sentences = [language.say("stats-took", n, games=games) for n, games in counts if games]
-        if stats.missed:
-            sentences.append(language.say("stats-missed", games=stats.missed))
-        return rows(heading, *sentences)
-    highest_count = max([stats.missed, *stats.cracked.values()])
-    bar_rows = [(str(n), games) for n, games in counts] + ([("×", stats.missed)] if stats.missed else [])
-    lines = [f"{label:>2} {_bar(games, highest_count)}{games}" for label, games in bar_rows]
-    return Html(f"{heading}\n<pre>{chr(10).join(lines)}</pre>")
-
-
-def _bar(games: int, highest_count: int) -> str:
-    """Return a bar followed by a space, or nothing for zero."""
-    return f"{_BAR * max(1, round(_MAX_BAR_WIDTH * games / highest_count))} " if games else ""
+    counts = {language.say("stats-chart-guesses", n): games for n, games in sorted(stats.cracked.items())}
+    counts[language.say("stats-chart-missed")] = stats.missed
+    lines = [
+        chart_row(games, max(counts.values()), f"{label} · {language.say('stats-chart-games', games)}")
+        for label, games in counts.items()
+        if games
+    ]
+    return rows(heading, *lines)
 
 
 def _history_row(language: Language, number: int, game: PlayedGame) -> Html:

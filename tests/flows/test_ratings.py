@@ -188,12 +188,11 @@ async def test_stats_show_guess_counts_per_level_and_recent_games(game):
     assert message_text("stats-cracked", n=4, games=5, percent=80) in easy
     assert message_text("stats-fastest", n=1, level=option_name("easy")) in easy
     assert easy.split("\n\n")[1].splitlines()[1:] == [
-        " 1 ██████ 1",
-        " 2 0",
-        " 3 ████████████ 2",
-        " × ██████ 1",
+        "▰▰▰▱▱ 1 guess · 1 game",
+        "▰▰▰▰▰ 3 guesses · 2 games",
+        "▰▰▰▱▱ not cracked · 1 game",
     ]
-    assert first.split("\n\n")[1].splitlines()[-1] == " 2 ████████████ 1"
+    assert first.split("\n\n")[1].splitlines()[-1] == "▰▰▰▰▰ 2 guesses · 1 game"
     assert [line.split(" · ")[0] for line in games.splitlines()[1:]] == [
         f"1. {message_text('played-missed')}",
         f"2. {message_text('played-cracked', n=3)}",

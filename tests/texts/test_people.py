@@ -8,6 +8,7 @@ from codemojex.game.duels import DuelScore
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.play.daily.streaks import Streak
+from codemojex.play.people.languages import SCREEN_READER_SUFFIX
 from codemojex.play.views.leaderboards import MAX_RANK, Leader, LeaderBoard, Period, ViewerStatus
 from codemojex.play.views.points import PointsBoard, PointsRow
 from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView, Totals
@@ -56,18 +57,21 @@ def test_stats_show_the_headline_numbers_a_guess_chart_and_the_totals() -> None:
         "Fastest win: 2 guesses (first)",
     ]
     assert chart.splitlines()[1:] == [
-        " 3 ██ 2",
-        " 4 ████████████ 12",
-        " 5 0",
-        " 6 █ 1",
-        " × ███ 3",
+        "▰▱▱▱▱ 3 guesses · 2 games",
+        "▰▰▰▰▰ 4 guesses · 12 games",
+        "▰▱▱▱▱ 6 guesses · 1 game",
+        "▰▰▱▱▱ not cracked · 3 games",
     ]
 
 
+def test_the_chart_is_not_a_block_of_code() -> None:
+    assert "<pre>" not in TEXTS.stats(VIEW)
+
+
 def test_stats_use_words_instead_of_bars_for_a_screen_reader() -> None:
-    text = visible_text(TEXTS.stats(VIEW, bars=False))
-    assert "█" not in text
-    assert "Games won in 4 guesses: 12\nGames won in 6 guesses: 1\nGames lost: 3" in text
+    text = visible_text(texts_in(f"en{SCREEN_READER_SUFFIX}").adapt_text(TEXTS.stats(VIEW)))
+    assert "▰" not in text
+    assert "\n4 guesses · 12 games\n6 guesses · 1 game\nnot cracked · 3 games" in text
 
 
 def test_stats_chart_a_requested_level_only_if_it_was_played() -> None:

@@ -49,12 +49,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
         *(texts.top(board, scope, period, points) for scope in (name, None) for period in Period),
         *(texts.top(LeaderBoard(()), scope, period) for scope in (name, None) for period in Period),
         *(texts.top(board, None, period, points, ViewerStatus(2, is_anonymous=True)) for period in Period),
-        *(
-            texts.stats(view, name=who, bars=bars)
-            for view in views
-            for who in whose
-            for bars in (True, False)
-        ),
+        *(texts.stats(view, name=who) for view in views for who in whose),
         *(texts.stats(StatsView(duels=DuelScore(3, 1, drawn))) for drawn in (0, 2)),
         texts.stats(StatsView()),
         *(texts.history(games[:limit], who) for limit in (0, 6) for who in whose),

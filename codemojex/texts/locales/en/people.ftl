@@ -16,12 +16,17 @@ stats-duels = ⚔️ Challenges: { $won } won, { $lost } lost
 stats-duels-drawn = ⚔️ Challenges: { $won } won, { $lost } lost, { $drawn } tied
 stats-together = 👥 Group games: won { $first } of { $n }
 stats-guesses-needed = Guesses needed · { $level }
-stats-took =
+stats-chart-guesses =
     { $n ->
-        [one] Games won in { $n } guess: { $games }
-       *[other] Games won in { $n } guesses: { $games }
+        [one] { $n } guess
+       *[other] { $n } guesses
     }
-stats-missed = Games lost: { $games }
+stats-chart-missed = not cracked
+stats-chart-games =
+    { $n ->
+        [one] { $n } game
+       *[other] { $n } games
+    }
 stats-totals =
     <b>All-time totals</b>
     Games: { $games } · Codes cracked: { $cracks }

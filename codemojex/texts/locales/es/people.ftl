@@ -16,12 +16,17 @@ stats-duels = ⚔️ Duelos ganados: { $won } · perdidos: { $lost }
 stats-duels-drawn = ⚔️ Duelos ganados: { $won } · perdidos: { $lost } · empatados: { $drawn }
 stats-together = 👥 Partidas en grupo ganadas: { $first } de { $n }
 stats-guesses-needed = Intentos usados · { $level }
-stats-took =
+stats-chart-guesses =
     { $n ->
-        [one] Partidas ganadas en { $n } intento: { $games }
-       *[other] Partidas ganadas en { $n } intentos: { $games }
+        [one] { $n } intento
+       *[other] { $n } intentos
     }
-stats-missed = Partidas perdidas: { $games }
+stats-chart-missed = sin descifrar
+stats-chart-games =
+    { $n ->
+        [one] { $n } partida
+       *[other] { $n } partidas
+    }
 stats-totals =
     <b>Totales</b>
     Partidas: { $games } · Códigos descifrados: { $cracks }

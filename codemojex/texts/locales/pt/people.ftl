@@ -16,12 +16,17 @@ stats-duels = ⚔️ Desafios: venceu { $won }, perdeu { $lost }
 stats-duels-drawn = ⚔️ Desafios: venceu { $won }, perdeu { $lost }, empatou { $drawn }
 stats-together = 👥 Partidas em grupo: venceu { $first } de { $n }
 stats-guesses-needed = Palpites usados · { $level }
-stats-took =
+stats-chart-guesses =
     { $n ->
-        [1] Vitórias em { $n } palpite: { $games }
-       *[other] Vitórias em { $n } palpites: { $games }
+        [1] { $n } palpite
+       *[other] { $n } palpites
     }
-stats-missed = Derrotas: { $games }
+stats-chart-missed = não decifrado
+stats-chart-games =
+    { $n ->
+        [1] { $n } partida
+       *[other] { $n } partidas
+    }
 stats-totals =
     <b>Totais</b>
     Partidas: { $games } · Códigos decifrados: { $cracks }

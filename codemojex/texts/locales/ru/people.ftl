@@ -17,13 +17,19 @@ stats-duels = ⚔️ Вызовы: выиграно { $won }, проиграно
 stats-duels-drawn = ⚔️ Вызовы: выиграно { $won }, проиграно { $lost }, вничью { $drawn }
 stats-together = 👥 Побед в группах: { $first } из { $n }
 stats-guesses-needed = Число попыток · { $level }
-stats-took =
+stats-chart-guesses =
     { $n ->
-        [one] Побед за { $n } попытку: { $games }
-        [few] Побед за { $n } попытки: { $games }
-       *[many] Побед за { $n } попыток: { $games }
+        [one] { $n } попытка
+        [few] { $n } попытки
+       *[other] { $n } попыток
     }
-stats-missed = Поражений: { $games }
+stats-chart-missed = не разгадан
+stats-chart-games =
+    { $n ->
+        [one] { $n } игра
+        [few] { $n } игры
+       *[other] { $n } игр
+    }
 stats-totals =
     <b>За всё время</b>
     Игр: { $games } · Разгадано кодов: { $cracks }
