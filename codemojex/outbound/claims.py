@@ -68,8 +68,8 @@ class ClaimedMessage:
     Attributes:
         message: the message, which this process has claimed; None if there is nothing to send.
         more: whether the chat may have another message ready right after this one.
-        wait_s: the seconds after which to check the chat again, if another sender has a message in flight or a card is
-            in its cooldown. Otherwise None.
+        wait_s: the seconds after which to check the chat again, if another sender has a message in flight, a card is
+            in its cooldown or the player is tapping. Otherwise None.
         send_by: the monotonic time after which the message must no longer be sent.
         deferred: the priority of the most urgent message that was skipped because this turn has a higher priority.
     """
@@ -188,12 +188,13 @@ class Outbox:
             reachable_ids = sorted(set(chats) - set(unreachable_ids))
             selections: dict[int, ChatSelection] = {}
             deferred_priorities: dict[int, Priority | None] = {}
-            for chat_id, groups in message_groups(tx, reachable_ids).items():
+            for chat_id, pending_groups in message_groups(tx, reachable_ids).items():
                 chat = chats[chat_id]
                 texts = self._texts_for(chat.language)
                 selections[chat_id] = selection = ChatSelection(
                     tx, texts, now, self._timeouts, self._tz, chat, self._app_links
                 )
+                groups = [group for group in pending_groups if not selection.defer_if_tapping(group)]
                 due_groups = [group for group in groups if group.priority <= lowest_priority[chat_id]]
                 deferred_priorities[chat_id] = (
                     groups[len(due_groups)].priority if len(due_groups) < len(groups) else None

@@ -21,6 +21,7 @@ from codemojex.outbound.app_links import AppLinks
 from codemojex.outbound.group_boards import GroupBoard
 from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.messages import Outgoing, compose
+from codemojex.outbound.pacing import edit_delay_s
 from codemojex.play.friends.news import with_news
 from codemojex.play.outbox import board_messages, cards, kinds, outbox, unreadable
 from codemojex.play.outbox.addressees import Addressee
@@ -176,6 +177,14 @@ class ChatSelection:
     def wait_s(self) -> float | None:
         """The seconds after which to check the chat again without a wake-up, if at all."""
         return min(self.waits).total_seconds() if self.waits else None
+
+    def defer_if_tapping(self, group: MessageGroup) -> bool:
+        """If the group only shows a draft whose edit is not due yet, schedule a recheck and return True."""
+        if group.priority is not Priority.DRAFT:
+            return False
+        tap = group.notices[-1]
+        delay_s = edit_delay_s(tap.data.get("gap_s"), self.timeouts.budgets)
+        return self._defer_if_within(timedelta(seconds=delay_s), tap.created_at)
 
     def choose(self, groups: Sequence[MessageGroup]) -> None:
         """Select the first group that can be sent now. A card is only requested here, and rendered by `show`."""
@@ -335,13 +344,13 @@ class ChatSelection:
 
     def _defer_if_cooling_down(self, card: Card) -> bool:
         """If the card is in its cooldown, schedule a recheck for the end of it and return True."""
-        cooldown = self.timeouts.cooldown(card)
-        if (
-            card.shown_at is None or abs(self.now - card.shown_at) >= cooldown
-        ):  # the clock may have been set back
+        return self._defer_if_within(self.timeouts.cooldown(card), card.shown_at)
+
+    def _defer_if_within(self, period: timedelta, start: datetime | None) -> bool:
+        if start is None or abs(self.now - start) >= period:  # the clock may have been set back
             return False
-        # Never wait longer than the cooldown, even if the last sender's clock is ahead.
-        self.waits.append(min(cooldown, card.shown_at + cooldown - self.now))
+        # Never wait longer than the period, even if the clock of the process that recorded its start is ahead.
+        self.waits.append(min(period, start + period - self.now))
         return True
 
 

@@ -200,8 +200,7 @@ class Notifier:
 
         ``priority`` only decides when the chat is checked. The stored priority decides when a message is sent.
         """
-        delay_s = self._options.budgets.draft_delay_s if priority is Priority.DRAFT else 0.0
-        self._schedule.wake(chat_ids, priority, self._clock.monotonic() + delay_s if delay_s else None)
+        self._schedule.wake(chat_ids, priority)
         self._wakeup.set()
 
     def reread(self) -> None:

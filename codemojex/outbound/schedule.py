@@ -30,16 +30,14 @@ class _Chat:
     bucket: TokenBucket
     retry: Retry
     not_before: float = -math.inf
-    no_draft_before: float = -math.inf
     keeps_place: bool = False  # it was delayed during its turn, so it returns to the front of its lane
 
     def ready_at(self, priority: Priority = Priority.REPLY) -> float:
         # Drafts and bulk messages must leave enough of the chat's budget for one reply.
-        ready_at = max(self.bucket.ready_at(reserve=0 if priority is Priority.REPLY else 1), self.not_before)
-        return max(ready_at, self.no_draft_before) if priority is Priority.DRAFT else ready_at
+        return max(self.bucket.ready_at(reserve=0 if priority is Priority.REPLY else 1), self.not_before)
 
     def idle_at(self) -> float:
-        return max(self.bucket.idle_at(), self.not_before, self.no_draft_before)
+        return max(self.bucket.idle_at(), self.not_before)
 
 
 @dataclass(slots=True)
@@ -76,14 +74,8 @@ class ChatSchedule:
         self.overall = BotBudget(self.budgets)
         self._lanes = {priority: OrderedDict() for priority in Priority}
 
-    def wake(
-        self, chat_ids: Iterable[int], priority: Priority = Priority.REPLY, not_before: float | None = None
-    ) -> None:
-        """Queue chats that have pending messages. A chat that is already queued never loses priority.
-
-        Args:
-            not_before: the earliest time for the turn of a chat that is not already queued or being served.
-        """
+    def wake(self, chat_ids: Iterable[int], priority: Priority = Priority.REPLY) -> None:
+        """Queue chats that have pending messages. A chat that is already queued never loses priority."""
         capacity = self.max_chats if priority is Priority.REPLY else self.max_chats - self.max_chats // 4
         for chat_id in chat_ids:
             queued_priority = self._queued.get(chat_id)
@@ -95,7 +87,7 @@ class ChatSchedule:
             elif self.waiting() >= capacity:
                 self.overflowed = True
             else:
-                self._queue(chat_id, priority, not_before)
+                self._queue(chat_id, priority)
 
     def waiting(self) -> int:
         """Return the number of chats that have, or may have, pending messages."""
@@ -150,9 +142,7 @@ class ChatSchedule:
             deferred: the priority of a less urgent message that is pending.
         """
         priority, chat = self._busy.pop(chat_id), self._chat(chat_id)
-        if spent:
-            chat.no_draft_before = now + self.budgets.draft_interval_s
-        else:
+        if not spent:
             chat.bucket.refund()
             self.overall.refund(priority)
         wake_priority = self._woken_while_busy.pop(chat_id, None)

@@ -131,9 +131,9 @@ class Harness:
     ) -> Notifier:
         return Notifier(store or self.store, self.bot, texts_in, options, clock or self.clock, shared)
 
-    def outbox(self, store: Store | None = None) -> Outbox:
+    def outbox(self, store: Store | None = None, options: NotifierOptions = OPTIONS) -> Outbox:
         """Return an `Outbox`, to claim and settle messages without running a notifier."""
-        return Outbox(store or self.store, texts_in, self.clock, OPTIONS)
+        return Outbox(store or self.store, texts_in, self.clock, options)
 
     @contextlib.asynccontextmanager
     async def running(self, options: NotifierOptions = OPTIONS) -> AsyncIterator[Notifier]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 import emq
+from codemojex.outbound.messages import NOT_STARTED
 from codemojex.outbound.next_message import MAX_GROUP_SIZE, message_groups
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
@@ -19,13 +20,13 @@ from tests.play.makers import NEAR
 from tests.support.waiting import until
 
 
-async def tap(match: Match, symbol: str) -> None:
+async def tap(match: Match, symbol: str, gap_s: float | None = None) -> None:
     """Add a symbol to the player's draft and request a draft edit."""
     game, player, now = match.table.game, next(iter(match.table.people.values())), match.harness.clock.now()
 
     def edit(tx):
         drafts.tap(tx, game, player, game.keyboard.chars.index(symbol), None, now)
-        cards.refresh_composer(tx, emq.mint, now, game.id, player.id, priority=Priority.DRAFT)
+        cards.refresh_composer(tx, emq.mint, now, game.id, player.id, priority=Priority.DRAFT, gap_s=gap_s)
 
     await match.harness.store.transact(edit)
 
@@ -54,12 +55,49 @@ async def test_quick_taps_are_coalesced_and_the_result_does_not_wait(harness: Ha
             await tap(match, symbol)
             notifier.wake([ada.id], Priority.DRAFT)
             await advance_until_idle(harness, notifier, 0.5)
-        assert len(match.requests("editMessageText")) == 1
+        assert match.requests("editMessageText") == []
 
         await deliver_now(harness, notifier, *await match.submit(NEAR, ada))  # the clock stands still
 
-    assert len(match.requests("editMessageText")) == 2
+    assert len(match.requests("editMessageText")) == 1
     assert await harness.waiting(ada.id) == []
+
+
+@pytest.mark.slow
+async def test_a_draft_edit_waits_for_the_latest_tap_and_holds_back_no_other_message(
+    harness: Harness,
+) -> None:
+    ada = await harness.person()
+    match, outbox = await solo_match(harness, ada), harness.outbox(options=NotifierOptions(tz="UTC"))
+    bulk = NewNotice(ada.id, "text", {"text": "news"}, priority=Priority.BULK)
+    (news,) = await harness.store.transact(lambda tx: write_many(tx, emq.mint, harness.clock.now(), [bulk]))
+    await tap(match, NEAR[0], gap_s=5.0)
+    harness.clock.advance(1.0)
+    await tap(match, NEAR[1], gap_s=1.0)
+    harness.clock.advance(0.5)
+
+    claimed = await outbox.claim(ada.id)
+
+    assert claimed.message is not None
+    assert (claimed.message.ids, claimed.wait_s) == ((news.id,), 1.0)
+
+
+@pytest.mark.slow
+async def test_an_unsent_draft_edit_does_not_overwrite_a_later_request_to_move_the_board(
+    harness: Harness,
+) -> None:
+    ada = await harness.person()
+    match, outbox = await solo_match(harness, ada), harness.outbox()
+    await tap(match, NEAR[0], gap_s=5.0)
+    edit = (await outbox.claim(ada.id)).message
+    assert edit is not None
+    await match.repost()
+
+    await outbox.settle(edit, NOT_STARTED)
+    await tap(match, NEAR[1], gap_s=0.5)
+
+    (request,) = await harness.waiting(ada.id)
+    assert (request.data, request.priority) == (cards.REPOST, Priority.REPLY)
 
 
 async def test_claim_returns_the_most_urgent_message_and_none_below_the_given_priority(

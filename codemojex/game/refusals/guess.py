@@ -117,9 +117,17 @@ class Repeated(GuessRefused):
 
 
 class NoGame(GuessRefused):
-    """The room has no open game."""
+    """The room has no open game.
+
+    Attributes:
+        daily_paused: the player has left today's daily unfinished, and can resume it.
+    """
 
     reason = "no_game"
+
+    def __init__(self, *, daily_paused: bool = False) -> None:
+        super().__init__()
+        self.daily_paused = daily_paused
 
 
 class Forwarded(GuessRefused):

@@ -39,8 +39,8 @@ class Budgets:
         group: Telegram allows 20 a minute, including edits. A burst of five, then one every 4 s, stays within that.
         bulk: Telegram allows about 30 bulk messages a second.
         drafts: the limit on draft edits per process. Above it, players see their drafts only in toasts.
-        draft_delay_s: how long a draft edit waits, so that the next tap or the result can be merged into it.
-        draft_interval_s: the time from any message in a chat to the next draft edit there.
+        draft_delay_s: the pause in a player's tapping after which their draft is edited; see `pacing`.
+        draft_interval_s: taps that are further apart than this are each shown at once.
         board_cooldown_s: the minimum time between updates of a group's board.
         board_move_s: the minimum time between board moves that are caused by typed guesses.
         board_lag_s: how long a board's update may be delayed after results were sent as replies instead, and how long a
@@ -55,8 +55,8 @@ class Budgets:
     group: SendRate = SendRate(per_second=0.25, burst=5)
     bulk: SendRate = SendRate(per_second=20.0, burst=2)
     drafts: SendRate = SendRate(per_second=50.0, burst=10)
-    draft_delay_s: float = 0.3
-    draft_interval_s: float = 2.0
+    draft_delay_s: float = 1.5
+    draft_interval_s: float = 1.2
     board_cooldown_s: float = 3.0
     board_move_s: float = 30.0
     board_lag_s: float = 30.0

@@ -41,7 +41,7 @@ def edit_draft(ctx: Context, game_id: int, key: drafts.Key, version: int | None)
     game, _ = ctx.game(game_id)
     player = ctx.player_in(game)
     draft = drafts.tap(ctx.tx, game, player, key, version, ctx.now)
-    ctx.redraw(game, Priority.DRAFT)
+    ctx.redraw(game, Priority.DRAFT, draft.gap_s)
     slots = drafts.fixed_slots(ctx.tx, game, player.id)
     guess = None if ctx.actor.private else drafts.complete_draft(draft.symbols, slots)
     if guess is None or preferences.chosen(ctx.tx, player.id).get("check") == "off":
@@ -62,7 +62,7 @@ def submit_draft(
         GuessRefused: the draft is incomplete, or `Guesses.submit` refused it.
     """
     game, room = ctx.game(game_id)
-    symbols, draft = drafts.build_guess(ctx.tx, game, ctx.player_in(game), version, ctx.now)
+    symbols, draft = drafts.build_guess(ctx.tx, game, ctx.player_in(game), version)
     thread_id = ctx.actor.thread_id if ctx.actor.private else room.thread_id
     source = Source(ctx.actor.chat.id, draft.message_id, ctx.now, thread_id, update_id)
     submitted_guess = admit(ctx, game, symbols, source)

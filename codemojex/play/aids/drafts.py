@@ -9,7 +9,7 @@ A hint fills its position in the draft. Unlike a pin, it never changes a typed g
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import cache
 from typing import Any, Final, Literal
@@ -104,6 +104,8 @@ class DraftView:
     Attributes:
         symbols: the symbols chosen so far, which fill the gaps in `fixed_slots` in order. May contain `GAP`.
         version: the number of guesses submitted from it.
+        changed_at: the time of the latest tap.
+        gap_s: set by `tap` to the time since the previous one, unless this one starts a guess.
     """
 
     game_id: int
@@ -111,6 +113,8 @@ class DraftView:
     id: int
     symbols: tuple[str, ...]
     version: int
+    changed_at: datetime = field(compare=False)
+    gap_s: float | None = field(default=None, compare=False)
 
     @property
     def message_id(self) -> int:
@@ -135,17 +139,18 @@ def tap(
     """
     if not game.takes_guesses(now):
         raise GameOver
-    draft = _lock_draft(tx, game, player, version, now)
+    draft = _lock_draft(tx, game, player, version)
     slots = fixed_slots(tx, game, player.id)
     symbols = _last_guess(tx, draft, slots) if key == "last" else _apply_key(draft.symbols, key, game, slots)
-    if symbols == draft.symbols:
-        return draft
     tx.execute(_UPDATE_DRAFT, {"draft": draft.id, "symbols": "".join(symbols), "changed_at": now})
-    return replace(draft, symbols=symbols)
+    # The time before a guess's first tap is spent thinking, so it says nothing about the next tap. But a player who
+    # copies a guess waits for the keys that edit it.
+    gap_s = (now - draft.changed_at).total_seconds() if draft.symbols or key == "last" else None
+    return replace(draft, symbols=symbols, changed_at=now, gap_s=gap_s)
 
 
 def build_guess(
-    tx: Connection, game: GameView, player: Player, version: int | None, now: datetime
+    tx: Connection, game: GameView, player: Player, version: int | None
 ) -> tuple[tuple[str, ...], DraftView]:
     """Return the guess made of the draft and the `fixed_slots`. Submit it, then call `start_next_version`.
 
@@ -153,7 +158,7 @@ def build_guess(
         StaleDraft: that version was already submitted, or the guess is all pins and repeats the last one.
         Empty, WrongLength, WrongLengthWithPins, Repeated: the draft is not a valid guess.
     """
-    draft = _lock_draft(tx, game, player, version, now)
+    draft = _lock_draft(tx, game, player, version)
     slots = fixed_slots(tx, game, player.id)
     if GAP in draft.symbols:
         symbol_count = len(draft.symbols) - draft.symbols.count(GAP)
@@ -204,9 +209,7 @@ def draft_of(tx: Connection, game_id: int, player_id: int) -> DraftView | None:
     return None if row is None else _as_draft_view(row)
 
 
-def _lock_draft(
-    tx: Connection, game: GameView, player: Player, version: int | None, now: datetime
-) -> DraftView:
+def _lock_draft(tx: Connection, game: GameView, player: Player, version: int | None) -> DraftView:
     """Lock the player and return their draft, creating it if necessary."""
     lock_player(tx, player.id)
     draft = draft_of(tx, game.id, player.id)
@@ -214,7 +217,7 @@ def _lock_draft(
         raise StaleDraft
     if draft is not None:
         return draft
-    values = {"game_id": game.id, "player_id": player.id, "changed_at": now}
+    values = {"game_id": game.id, "player_id": player.id, "changed_at": game.opened_at}
     return _as_draft_view(tx.execute(_INSERT_DRAFT, values).one())
 
 
@@ -263,7 +266,7 @@ def _apply_key(
 
 
 def _as_draft_view(row: AnyRow) -> DraftView:
-    return DraftView(row.game_id, row.player_id, row.id, tuple(row.symbols), row.version)
+    return DraftView(row.game_id, row.player_id, row.id, tuple(row.symbols), row.version, row.changed_at)
 
 
 _SELECT_DRAFT = select(drafts).where(

@@ -200,7 +200,15 @@ class Context:
             if self.actor.private
             else None
         )
-        raise NoGame if day is None else DayOver(day)
+        raise NoGame(daily_paused=self.has_unfinished_daily()) if day is None else DayOver(day)
+
+    def has_unfinished_daily(self) -> bool:
+        """Return whether the actor is in their private chat, and has begun today's daily but not finished it."""
+        room = daily.room_of(self.tx, self.today) if self.actor.private else None
+        if room is None or (game := self.running(room)) is None:
+            return False
+        guess_count, has_finished = daily.progress(self.tx, self.actor.id, self.today)
+        return not has_finished and (guess_count > 0 or cards.was_sent(self.tx, game.id, self.actor.id))
 
     def game(self, game_id: int) -> tuple[GameView, Room]:
         """Return a game, open or closed, and its room, if the actor may play it from their chat.
@@ -261,13 +269,13 @@ class Context:
             )
         )
 
-    def redraw(self, game: GameView, priority: Priority = Priority.REPLY) -> None:
+    def redraw(self, game: GameView, priority: Priority = Priority.REPLY, gap_s: float | None = None) -> None:
         """Update the actor's card in place. Does nothing in the Mini App or in a group, where the card is shared."""
         actor = self.actor
         if actor.private and not actor.in_app:
             self.announce(
                 cards.refresh_composer(
-                    self.tx, self.rules.mint, self.now, game.id, actor.id, actor.thread_id, priority
+                    self.tx, self.rules.mint, self.now, game.id, actor.id, actor.thread_id, priority, gap_s
                 )
             )
 

@@ -157,11 +157,16 @@ def refresh_composer(
     player_id: int,
     topic: int = 0,
     priority: Priority = Priority.REPLY,
+    gap_s: float | None = None,
 ) -> NoticeRef | None:
-    """Request an in-place update of a player's composer. If its message is gone, it is sent to ``topic``."""
-    refs = _write_notices(
-        tx, mint, now, [_get_or_create_composer(tx, game_id, player_id, topic)], priority=priority
-    )
+    """Request an in-place update of a composer for its player. If its message is gone, it is sent to ``topic``.
+
+    Args:
+        gap_s: for a draft edit, the time since the player's previous tap, if that shows their pace.
+    """
+    targets = [_get_or_create_composer(tx, game_id, player_id, topic)]
+    refs = _write_notices(tx, mint, now, targets, priority=priority)
+    refs += _replace_draft_edits(tx, now, targets, {} if gap_s is None else {"gap_s": gap_s}, priority)
     return refs[0] if refs else None
 
 
@@ -227,7 +232,8 @@ def show_page(
     Page 1 has the newest guesses.
     """
     chat_cards = [card for card in _cards_for_games(tx, [game_id]) if card.chat_id == chat_id]
-    return _write_notices(tx, mint, now, chat_cards, {"page": page})
+    refs = _write_notices(tx, mint, now, chat_cards, {"page": page})
+    return refs + _replace_draft_edits(tx, now, chat_cards, {"page": page}, Priority.REPLY)
 
 
 def retire(tx: Connection, mint: Mint, now: datetime, game_ids: Collection[int]) -> list[NoticeRef]:
@@ -324,6 +330,18 @@ def _write_notices(
     return [NoticeRef(row["id"], row["chat_id"], priority) for row in rows if row["id"] in pending_ids]
 
 
+def _replace_draft_edits(
+    tx: Connection, now: datetime, targets: Sequence[Card], data: CardUpdate, priority: Priority
+) -> list[NoticeRef]:
+    """Turn the pending draft edits of these cards into the player's latest request, and return them.
+
+    A draft edit is timed from its creation, so a tap postpones it. Any other request must not wait with it.
+    """
+    values = {"created_at": now, "data": dump_data(data), "priority": priority.value}
+    rows = tx.execute(_UPDATE_DRAFT_EDITS, {"cards": [card.id for card in targets], **values})
+    return [NoticeRef(row.id, row.chat_id, priority) for row in rows]
+
+
 def _repost(
     tx: Connection, mint: Mint, now: datetime, targets: Sequence[Card], data: CardUpdate = REPOST
 ) -> list[NoticeRef]:
@@ -381,6 +399,12 @@ _SELECT_BY_IDS = select(cards).where(in_list(cards.c.id, "ids")).order_by(cards.
 # The weakest lock is enough: it only keeps a card from being deleted with its player.
 _HOLD_SHOWN_BY_IDS = _SELECT_BY_IDS.where(~_IS_RESERVED).with_for_update(of=cards, read=True, key_share=True)
 _DELETE_UNSENT_NOTICES = delete(notices).where(in_list(notices.c.card_id, "cards"), text(_NEVER_SENT_SQL))
+_UPDATE_DRAFT_EDITS = (
+    update(notices)
+    .where(in_list(notices.c.card_id, "cards"), text(_NEVER_SENT_SQL))
+    .where(notices.c.priority == Priority.DRAFT.value)
+    .returning(notices.c.id, notices.c.chat_id)
+)
 
 
 @cache
@@ -588,7 +612,6 @@ _DELETE_DROPPED = _DELETE_RETURNING.where(DROPPED)
 
 def _reinsert(tx: Connection, deleted_rows: Result[*tuple[Any, ...]], changes: dict[str, Any]) -> None:
     for mapping in deleted_rows.mappings().all():
-        tx.execute(
-            upsert_notice(tx.dialect.name, replace_data=mapping["data"] != dump_data({})),
-            {**mapping, **changes},
-        )
+        # A draft edit's data is only its timing, which must not overwrite a newer request.
+        has_request = mapping["data"] != dump_data({}) and mapping["priority"] != Priority.DRAFT
+        tx.execute(upsert_notice(tx.dialect.name, replace_data=has_request), {**mapping, **changes})

@@ -54,11 +54,13 @@ class CardUpdate(TypedDict, total=False):
         anew: send the card as a new message instead of editing it.
         last: the game is over, so this is the final update.
         page: the page of guesses to show.
+        gap_s: in a draft edit, the time between the player's last two taps; see `outbound.pacing`.
     """
 
     anew: bool
     last: bool
     page: int
+    gap_s: float
 
 
 class GuessResult(TypedDict):

@@ -38,7 +38,7 @@ async def _submit(table, version=0, person=ADA):
 
     def submit(tx):
         player = table.people[person.id]
-        symbols, draft = drafts.build_guess(tx, table.game, player, version, table.at(2))
+        symbols, draft = drafts.build_guess(tx, table.game, player, version)
         source = Source(table.chat_of(person), draft.message_id, table.at(2))
         receipt = Guesses(tx, table.at(2), mint, table.limits).submit(table.game, player, symbols, source)
         return receipt, drafts.start_next_version(tx, draft)
