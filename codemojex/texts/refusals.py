@@ -10,11 +10,11 @@ from typing import Any
 from codemojex.game.calendar import MAX_MINUTES, MIN_MINUTES
 from codemojex.game.keyboards import CODE_LENGTHS, Keyboard
 from codemojex.game.modes import Mode
-from codemojex.game.refusals import GameRefused, GameRunning, GuessRefused, Repeated, TooLong, Unknown
+from codemojex.game.refusals import GameRefused, GameRunning, GuessRefused, NoGame, Repeated, TooLong, Unknown
 from codemojex.play.rooms.games import INSTEAD, NEXT
 from codemojex.texts import marks
 from codemojex.texts.buttons import menu
-from codemojex.texts.language import Language
+from codemojex.texts.language import Language, rows
 from codemojex.texts.markup import Html, as_html, sanitize
 from codemojex.texts.options import name, option_names
 from codemojex.texts.steps import step_button
@@ -118,6 +118,11 @@ def _unknown_argument(language: Language, refusal: Any) -> Html:
     return language.say("refused-other-argument", known=", ".join(refusal.known), **values)
 
 
+def _no_game(language: Language, refusal: Any) -> Html:
+    offer = [language.say("refused-daily-paused")] if refusal.daily_paused else []
+    return rows(language.say("refused-no-game"), *offer)
+
+
 def _already_tried(language: Language, refusal: Any) -> Html:
     if refusal.total is not None:
         return language.say("refused-already-tried-points", total=refusal.total)
@@ -140,7 +145,7 @@ REFUSAL_RENDERERS: Mapping[str, Renderer] = MappingProxyType(
         "repeated": lambda language, refusal: language.say(
             "refused-repeated", symbol=refusal.symbol, first=refusal.first, position=refusal.position
         ),
-        "no_game": _fixed_message("refused-no-game"),
+        "no_game": _no_game,
         "forwarded": _fixed_message("refused-forwarded"),
         "game_over": _fixed_message("refused-game-over"),
         "out_of_guesses": lambda language, refusal: language.say("refused-out-of-guesses", refusal.limit),
@@ -245,6 +250,8 @@ def refusal_buttons(
     if isinstance(refusal, GameRunning) and refusal.wanted is not None:
         label, keyword = ("button-instead", INSTEAD) if refusal.alone else ("button-next", NEXT)
         return menu(steps, [(language.say(label), f"/new {keyword} {refusal.wanted}")])
+    if isinstance(refusal, NoGame) and refusal.daily_paused:
+        return menu([(language.say("button-resume-daily"), "/daily")], steps)
     return menu(steps) if steps else None
 
 

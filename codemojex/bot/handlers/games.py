@@ -94,6 +94,14 @@ def board(turn: Turn) -> None:
     if finished_board is not None:
         for part in turn.texts.board(finished_board, turn.ctx.now):
             turn.reply(part)
+        offer_paused_daily(turn)
+
+
+def offer_paused_daily(turn: Turn) -> bool:
+    """Offer a player who has no game in progress the daily that they paused. Return False if there is none."""
+    if is_paused := games.has_unfinished_daily(turn.ctx):
+        turn.reply(turn.texts.say("refused-daily-paused"), turn.texts.daily_paused_button())
+    return is_paused
 
 
 def is_button_older_than_game(turn: Turn) -> bool:

@@ -19,6 +19,7 @@ from codemojex.bot.filters import (
     without_bot_mention,
 )
 from codemojex.bot.handlers import contests, friend_rooms, greetings
+from codemojex.bot.handlers.games import offer_paused_daily
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import CODE_LENGTHS
 from codemojex.game.overheard import may_contain_guess
@@ -136,7 +137,8 @@ def _submit_words(turn: Turn) -> None:
         case NotAGuess(suggestion=None) if offer := texts.suggest_command(turn.text, turn.menu):
             turn.reply(*offer)
         case NotAGuess(game=None):
-            if turn.private:  # in a group, it is small talk about a post or a finished game
+            # In a group, it is small talk about a post or a finished game.
+            if turn.private and not offer_paused_daily(turn):
                 turn.reply(texts.not_a_guess(None), texts.step_buttons("play", "help"))
         case NotAGuess(suggestion=suggestion) if suggestion is not None:
             turn.reply(*texts.confirm_guess(suggestion))

@@ -159,12 +159,18 @@ def show_board(ctx: Context) -> BoardView | None:
     room = ctx.watched_room()
     game = ctx.running(room) or games.last_closed_game(ctx.tx, room)
     if game is None:
-        raise NoGame
+        raise NoGame(daily_paused=ctx.has_unfinished_daily())
     if not game.open:
         view = boards.board(ctx.tx, game.id, ctx.actor.id, ctx.rules.boards, ctx.now)
         return replace(view, is_lost_duel=room.alone and rivalries.has_lost(ctx.tx, game.id, ctx.actor.id))
     _send_card_again(ctx, room, game)
     return None
+
+
+@action()
+def has_unfinished_daily(ctx: Context) -> bool:
+    """Return whether to offer today's daily to an actor who has no game in progress, because they have begun it."""
+    return ctx.has_unfinished_daily()
 
 
 def _send_card_again(ctx: Context, room: Room, game: GameView) -> None:

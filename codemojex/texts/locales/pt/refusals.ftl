@@ -18,6 +18,7 @@ refused-unknown-place = { $shown } (posição { $position })
 refused-repeated = Não vale repetir emoji, e { $symbol } está nas posições { $first } e { $position }. { -free }
 refused-forwarded = ↪️ Mensagens encaminhadas não contam. Digite seu palpite.
 refused-no-game = Nenhuma partida em andamento. Comece uma com /new.
+refused-daily-paused = 📅 Você ainda tem o enigma do dia para terminar.
 refused-game-over = Essa partida já acabou. Comece outra com /new.
 refused-out-of-guesses =
     { $n ->
