@@ -21,6 +21,7 @@ from codemojex.audit import audit_store
 from codemojex.concurrency import runtime
 from codemojex.monitoring.health import Health
 from codemojex.monitoring.queries import reports
+from codemojex.monitoring.queries.engagement import engagement
 from codemojex.play.outbox.outbox import PENDING
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store, open_store
@@ -68,6 +69,7 @@ def tasks(store: Store, queue: emq.Connector, now: datetime) -> dict[str, Task]:
         "full audit": partial(audit, None),
         "audit of an hour": partial(audit, now - timedelta(hours=1)),
         "stats": partial(reports.totals, store.read, now),
+        "stats, engagement": partial(engagement, store.read, now, "UTC"),
         "first metrics": partial(store.read, Health.read),
         "next metrics": partial(store.read, Health.read),
         "first sweep": sweeper.once,
