@@ -116,11 +116,11 @@ class GreetingTexts(TextsMixin):
             steps.append((self._say("step-levels"), "/new ?"))
         elif current_tab is HelpTab.DAILY:
             steps.append(self._step_button("daily"))
-        elif current_tab is HelpTab.GROUPS and private:
-            steps.append(self._step_button("invite"))
-        offers_group = current_tab is HelpTab.GROUPS and private and add_to_group_url
-        add_buttons = [(self._say("start-add"), add_to_group_url)] if offers_group else []
-        return menu(tabs[:2], tabs[2:4], tabs[4:], add_buttons, steps)
+        invitations = []
+        if current_tab is HelpTab.GROUPS and private:
+            add_buttons = [(self._say("start-add"), add_to_group_url)] if add_to_group_url else []
+            invitations = [*add_buttons, self._step_button("invite")]
+        return menu(tabs[:2], tabs[2:4], tabs[4:], invitations, steps)
 
     def rules(self, keyboard: Keyboard | None = None, theme: str = DEFAULT_THEME) -> Html:
         """Return the rules, with the names of the emojis on ``keyboard``, or of ``theme`` if it is None."""

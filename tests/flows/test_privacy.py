@@ -23,6 +23,19 @@ async def test_privacy_describes_the_stored_data(game):
     assert message_text("privacy") in ada.last
 
 
+async def test_the_privacy_page_has_buttons_that_export_and_ask_before_deleting(game):
+    ada = await game.person("Ada")
+    await ada.says("/start", "/privacy")
+
+    await ada.presses("/privacy export")
+    assert json.loads(game.document(ada.chat.messages[-1]))
+
+    await ada.says("/privacy")
+    await ada.presses("/privacy forget")
+    assert ada.last == message_text("privacy-ask")
+    assert "players.id" in await game.mentions(ada.id)
+
+
 async def test_export_sends_a_file_with_the_players_data_but_no_open_secret(game):
     ada = await game.person("Ada", username="lovelace")
     await ada.says("/new")

@@ -7,6 +7,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from codemojex.bot.handlers import command_table
+from codemojex.local.telegram.entities import add_command_entities, parse_html
 from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS
 from codemojex.texts import Texts, texts_in
@@ -14,6 +15,7 @@ from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import language
 from codemojex.texts.markup import fits_in_message, to_plain_text
 from tests.support.catalogs import inspected, variables
+from tests.support.client import half_linked_commands
 from tests.texts import makers
 from tests.texts.makers import visible_text
 from tests.texts.refused import SAMPLE_REFUSALS
@@ -79,6 +81,23 @@ def test_no_message_has_an_unfilled_placeholder() -> None:
         for message in all_samples(texts_in(code), "Ada"):
             assert "{" not in message
             assert "\ue000" not in message
+
+
+@pytest.mark.parametrize("code", LANGUAGES)
+def test_a_command_with_arguments_is_never_a_link(code: str) -> None:
+    """Tapping a link sends only the command's first word, so such a command belongs in ``<code>`` or on a button."""
+    messages = [
+        language(code).say(key, **dict.fromkeys(names, 3))
+        for key, names in variables(code).items()
+        if not key.startswith("terminal-")
+    ]
+    found = set()
+    for message in [*messages, *all_samples(texts_in(code), "Ada")]:
+        if "/" in message:
+            text, entities = parse_html(message, lambda _: None)
+            found.update(half_linked_commands(text, add_command_entities(text, entities)))
+
+    assert found == set()
 
 
 # The refusals that a tap can cause. They are shown as toasts, which Telegram limits to 200 characters.
