@@ -37,7 +37,7 @@ if mode == 'restore' and redis.call('EXISTS', record) == 1 then
     return 0
   end
   redis.call('HDEL', record, 'initial')
-  redis.call('ZADD', times, 'LT', first, name)
+  redis.call('ZADD', times, first, name)
   wake_if_first(base, times, name)
   return 1
 end

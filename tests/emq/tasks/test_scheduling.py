@@ -250,6 +250,24 @@ async def test_a_late_copy_does_not_rewind_a_schedule_that_has_moved_on(own_real
         assert await jobs.repeats.browse() == before
 
 
+@pytest.mark.slow
+async def test_a_stale_copy_does_not_rewind_a_schedule_that_a_newer_one_has_restored(own_real_server):
+    async with emq.connect(own_real_server.url) as conn:
+        jobs, keys = conn.queue("reports"), emq.Keyspace("reports")
+        stale, newer = (RepeatCopies(conn, jobs.name) for _ in range(2))
+        await jobs.repeats.every("report", DAY_MS, "")
+        for due_ms, copies in ((1, stale), (2, newer)):
+            await conn.command("ZADD", keys.repeat, due_ms, "report")
+            await copies.sync()
+        await conn.command("FLUSHALL")
+        await conn.command("SET", keys.declared + "report", "")  # the first step of a declaration
+
+        await newer.sync()
+        await stale.sync()
+
+        assert await jobs.repeats.schedule() == [(b"report", 2)]
+
+
 async def test_operators_see_the_age_and_the_task_of_a_lane_that_is_at_its_limit(jobs):
     app = app_with(jobs, limit=1)
     task = app.tasks["work"]
