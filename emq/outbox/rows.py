@@ -75,7 +75,7 @@ class Row(NamedTuple):
         age_ms = max(0, now_ms - self.created_ms)
         if options.delay_ms:
             options = replace(options, delay_ms=max(0, options.delay_ms - age_ms))
-        if options.ttl_ms and options.debounce_ms is None and self.is_restored:
+        if options.ttl_ms and self.is_restored:
             options = _with_key_aged(options, options.ttl_ms, age_ms)
         return Outgoing(self.queue, self.job_id, self.payload or "", options, children)
 

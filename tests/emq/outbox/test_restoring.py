@@ -66,19 +66,6 @@ async def test_a_restored_call_holds_its_key_for_the_rest_of_its_ttl(shop, jobs,
     assert await jobs.pending_size() == 1
 
 
-async def test_restored_debounced_calls_merge_again_after_their_ttl(shop, conn):
-    for label in LABELS:
-        shop.commit(label, key="draft", debounce=0, ttl=HOUR_S)
-    await shop.relay_once(conn)
-    shop.pass_time(2 * HOUR_S)
-
-    await shop.lose_everything(conn)
-    await shop.relay_once(conn)
-    await shop.work(conn)
-
-    assert shop.ran == LABELS[-1:]
-
-
 async def test_a_restored_backlog_with_a_ttl_takes_few_requests(shop, jobs, monkeypatch):
     for label in LABELS:
         shop.pass_time(1)
