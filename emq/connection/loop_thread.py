@@ -102,6 +102,10 @@ class LoopThread:
     """
 
     def __init__(self, connect: Callable[[], Coroutine[Any, Any, Connector]]) -> None:
+        # redis-py's modules import each other. If the new thread and the application's cache imported them at the
+        # same time, either could fail with a deadlock.
+        import redis  # noqa: F401
+
         self.pid: int = os.getpid()
         self.before_close: list[Callable[[LoopThread], Awaitable[None]]] = []
         self._connect = connect

@@ -37,6 +37,13 @@ def test_importing_emq_does_not_import_redis() -> None:
     assert run("import sys, emq; print('redis' in sys.modules)") == "False"
 
 
+@pytest.mark.slow
+def test_a_producer_imports_redis_before_its_thread_could_race_the_application() -> None:
+    program = "import sys, emq; emq.sync.Producer('unix:///missing').line(); print('redis' in sys.modules)"
+
+    assert run(program) == "True"
+
+
 # Modules missing on Windows, and attributes missing on Windows or macOS.
 MISSING_MODULES = "fcntl grp pty pwd readline resource syslog termios tty"
 MISSING_NAMES = """
