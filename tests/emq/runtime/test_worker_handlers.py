@@ -407,3 +407,18 @@ async def test_failure_log_gives_the_attempt_and_the_next_step(
     messages = [record.getMessage().partition(" failed ")[2] for record in caplog.records if record.exc_info]
     assert "emq/worker" not in caplog.text
     assert messages == ["in attempt 1 of 2; retrying in 0.0 s", "in attempt 2 of 2; dead-lettering it"]
+
+
+async def test_an_exception_in_a_batch_dead_letters_only_the_jobs_on_their_last_attempt(
+    jobs: emq.Queue,
+) -> None:
+    async def fail(batch: Sequence[emq.HeldJob]) -> None:
+        raise ConnectionError
+
+    first, second = await enqueued(jobs, 2)
+    limits = {first: 1, second: 2}
+    options = emq.WorkerOptions(max_attempts=lambda job: limits[job.id], backoff=lambda _: 600_000)
+
+    await emq.Worker(jobs, batch=fail, options=options).run(until_empty=True)
+
+    assert await jobs.admin.states([first, second]) == ["dead", "scheduled"]
