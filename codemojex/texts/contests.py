@@ -17,6 +17,13 @@ from codemojex.texts.markup import Html, looks_blank, short_name
 
 T = TypeVar("T")
 
+OFFERS = {
+    "play": "/daily play",
+    "join": "/daily join",
+    "leave": "/daily leave",
+    "schedule": "/settings daily",
+}
+
 _MAX_PER_LINE = 5
 _MAX_ROWS = 10
 _MAX_BUTTONS = 20
@@ -26,10 +33,10 @@ _MAX_NAME_LENGTH = 24  # leaves room for what tells two first names apart
 class ContestTexts(TextsMixin):
     """Messages about joining, leaving and scheduling a contest."""
 
-    def contest_offer(self, subject: str, command: str) -> Menu:
-        """Answer a group member who was looking for the contest, with the button that runs ``command``."""
+    def contest_offer(self, subject: str) -> Menu:
+        """Answer a group member who was looking for the contest, with the button for one of the `OFFERS`."""
         key = f"contest-offer-{subject}"
-        return self._say(key), menu([(self._say(f"{key}.button"), command)])
+        return self._say(key), menu([(self._say(f"{key}.button"), OFFERS[subject])])
 
     def top_without_races(self, empty_leaderboard: Html, week: Week | None) -> Menu:
         """Render ``/top`` for a group that has never raced, and so has no periods to choose from."""

@@ -131,11 +131,10 @@ class PeopleTexts(TextsMixin):
             week: the table of the group's weekly contest, which comes first.
         """
         contest = Html("") if week is None else contests.table(self._language, week)
-        if contest and not (ratings.rows or points.rows):
-            return join_paragraphs(contest, self._say("contest-no-races"))
         scope = self._say("top-leaderboard") if group is None else self._language.title(group)
         title = self._say("top-title", scope=scope, period=self._say(f"top-{period}"))
-        points_ranking = self._ranking(points)
+        # On the global leaderboard, a "win" would suggest the fewest guesses, as it does for the daily elsewhere.
+        points_ranking = self._ranking(points, "top-firsts" if group is None else "top-wins")
         notes = [self._say("top-you-anonymous")] if points_ranking and viewer and viewer.is_anonymous else []
         if not period.has_ratings:
             return join_paragraphs(
@@ -205,10 +204,10 @@ class PeopleTexts(TextsMixin):
         """Return the yes and no buttons for the question in `ranked`."""
         return menu([(self._say("ranked-yes"), "/top shown")], [(self._say("ranked-no"), "/top hidden")])
 
-    def _ranking(self, board: LeaderBoard | PointsBoard) -> list[Html]:
-        lines = [_row(self._language, row) for row in board.rows]
+    def _ranking(self, board: LeaderBoard | PointsBoard, wins_key: str = "top-wins") -> list[Html]:
+        lines = [_row(self._language, row, wins_key) for row in board.rows]
         if board.mine is not None:
-            lines += [Html(""), self._say("top-mine", place=_row(self._language, board.mine))]
+            lines += [Html(""), self._say("top-mine", place=_row(self._language, board.mine, wins_key))]
         return lines
 
     def _totals(self, view: StatsView) -> str:
@@ -267,7 +266,7 @@ def _history_row(language: Language, number: int, game: PlayedGame) -> Html:
     return Html(f"{language.say('board-rank', rank=number)} {_SEPARATOR.join(parts)}")
 
 
-def _row(language: Language, row: Leader | PointsRow) -> Html:
+def _row(language: Language, row: Leader | PointsRow, wins_key: str) -> Html:
     name = language.say("top-unnamed") if row.name is None else language.name(row.name, row.player_id)
     rank = language.say("board-rank", rank=row.rank)
     if row.rank > MAX_RANK:
@@ -278,7 +277,7 @@ def _row(language: Language, row: Leader | PointsRow) -> Html:
     elif row.rating is not None:
         parts.append(Html(f"<b>{row.rating}</b>"))
     if row.wins:
-        parts.append(language.say("top-wins", row.wins))
+        parts.append(language.say(wins_key, row.wins))
     if isinstance(row, Leader) and row.games_until_ranked:
         parts.append(language.say("top-provisional", row.games_until_ranked))
     return Html(_SEPARATOR.join(parts))

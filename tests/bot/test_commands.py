@@ -188,7 +188,8 @@ async def test_stats_and_top_include_settled_games(harness):
         for reply in (chat, month)
     )
     assert message_text("top-title", scope="Fruit", period=message_text("top-today")) in today
-    assert all(f"1. Bo · {points} · {wins}" in reply for reply in (chat, overall, today, month))
+    assert all(f"1. Bo · {points} · {wins}" in reply for reply in (chat, today, month))
+    assert f"1. Bo · {points} · {message_text('top-firsts', n=1)}" in overall
     assert (
         message_text("top-title", scope=message_text("top-leaderboard"), period=message_text("top-all"))
         in overall
@@ -202,7 +203,7 @@ async def test_top_in_private_shows_the_global_leaderboard(harness):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("words", ["/invite", "/join ABCDEF", "/leave", "/privacy"])
+@pytest.mark.parametrize("words", ["/invite", "/join ABCDEF", "/privacy"])
 async def test_private_commands_in_a_group_point_to_the_private_chat(harness, words):
     await harness.group(ADA, words)
     assert "@codemojex_bot" in await harness.last_reply(FRUIT)

@@ -187,3 +187,21 @@ async def test_asking_for_the_post_notifies_nobody_but_a_scheduled_one_does(game
 
     silences = [bool(each.params.get("disable_notification")) for each in sent(game, group)[sent_before:]]
     assert silences == [True, True, True, False]
+
+
+async def test_one_result_creates_the_post_of_each_topic_that_may_have_one(game):
+    forum, gone = await game.group("Forum", admins=["Ada"], forum=True), await game.group("Gone", "Ada")
+    topic = await forum.opens_topic("Puzzles")
+    for chat in (forum, topic, gone):
+        await chat.ada.says(JOIN)
+    await forum.ada.says("/settings daily off")
+    gone.group.remove_bot()
+    await game.pass_time(days=1)
+    sent_before = len(sent(game, gone))
+
+    await play(forum.ada)
+
+    assert listed(topic.last) == ["Ada"]
+    assert not forum.saw("December 1")
+    assert len(sent(game, gone)) == sent_before
+    assert line(forum.ada.alone.last, "👥") == message_text("contest-listed", groups="Forum")

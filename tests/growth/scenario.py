@@ -227,6 +227,9 @@ async def group(stage: Stage) -> None:
     await stage.tap(chat.kim, "/daily")
     await stage.tap(chat.kim, "/daily join")
     await stage.tap(chat.lou, "/daily join")
+    await stage.say(chat.jo, "/daily")
+    await stage.call(stage.app(chat.jo, chat.messages[-1].keyboard[-1][0]["url"]), "POST api/daily")
+    await stage.do("reply to the post", chat.jo.replies(f"/guess {NEAR_MISS}"))
     await stage.say(chat.kim.alone, "/daily", CODE)
 
     stage.scene = "contest"  # yesterday is counted again with two of its players, and Lou's membership lapses

@@ -20,6 +20,7 @@ from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETT
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.leaderboards import Period
 from codemojex.texts import Texts, texts_in
+from codemojex.texts.contests import OFFERS
 from codemojex.texts.endings import _MULTIPLAYER_REASONS
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import language
@@ -64,6 +65,7 @@ COMPUTED_KEYS = {
     *(f"setting-{name}" for name, _ in SETTINGS),
     *(f"setting-{name}-about" for name, _ in SETTINGS),
     *(key for name, setting in SETTINGS for key in value_keys(name, setting)),
+    *(f"contest-offer-{subject}{part}" for subject in OFFERS for part in ("", ".button")),
     *(f"top-{period}" for period in Period),
     *(f"option-{value}" for values in OPTIONS.values() for value in values),
     *(f"daily-word-{word}" for word in KEYWORDS),

@@ -43,9 +43,9 @@ def _offer_for_arguments(turn: Turn) -> None:
     if words[:1] in (["remind"], ["zone"], ["clock"]):
         only_in_private(turn)
     elif words in (["off"], ["usual"]) or times.read_time(words):  # "on" is a synonym of "usual"
-        turn.reply(*turn.texts.contest_offer("schedule", "/settings daily"))
+        turn.reply(*turn.texts.contest_offer("schedule"))
     else:
-        turn.reply(*turn.texts.contest_offer("play", "/daily play"))
+        turn.reply(*turn.texts.contest_offer("play"))
 
 
 def offer_to_join(turn: Turn) -> None:
@@ -53,12 +53,12 @@ def offer_to_join(turn: Turn) -> None:
     if turn.args or turn.ctx.actor.post_id:
         only_in_private(turn)
     else:
-        turn.reply(*turn.texts.contest_offer("join", "/daily join"))
+        turn.reply(*turn.texts.contest_offer("join"))
 
 
 def offer_to_leave(turn: Turn) -> None:
     """Answer ``/leave`` in a group. Leaving deletes the player's wins, so it takes a tap."""
-    turn.reply(*turn.texts.contest_offer("leave", "/daily leave"))
+    turn.reply(*turn.texts.contest_offer("leave"))
 
 
 def answer_guess_at_post(turn: Turn) -> bool:
@@ -66,7 +66,7 @@ def answer_guess_at_post(turn: Turn) -> bool:
     quoted = turn.message.reply_to_message
     if turn.private or turn.quiet or quoted is None or not contests.is_post(turn.ctx, quoted.message_id):
         return False
-    turn.reply(*turn.texts.contest_offer("play", "/daily play"))
+    turn.reply(*turn.texts.contest_offer("play"))
     return True
 
 

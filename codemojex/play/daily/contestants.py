@@ -90,7 +90,8 @@ def memberships(tx: Connection, player_id: int, now: datetime) -> list[Membershi
 def groups_showing(tx: Connection, player_id: int, day: str, until: datetime) -> set[int]:
     """Return the ids of the groups whose post of ``day`` lists a player, or is scheduled to before ``until``."""
     params = {"player": player_id, "rooms": rooms_listing(tx, player_id), "day": day, "until": until}
-    return set(tx.scalars(_SELECT_GROUPS_SHOWING, params))
+    game_id = tx.scalar(_SELECT_RECENT_DAILIES, {"days": [day]})
+    return set(tx.scalars(_SELECT_GROUPS_SHOWING, params | {"game": game_id}))
 
 
 def any_finished_since(tx: Connection, room_id: int, day: str) -> bool:
@@ -168,7 +169,6 @@ _SELECT_GROUPS = (
     .group_by(chats.c.title, chats.c.id)
     .order_by(chats.c.title, chats.c.id)
 )
-_DAILY_ID = select(games.c.id).join(rooms).where(rooms.c.day == bindparam("day")).correlate(None).limit(1)
 _IS_MEMBER = any_row(contestants.c.player_id, _IS_MEMBERSHIP, contestants.c.joined_day <= bindparam("day"))
 _IS_ENTRANT = any_row(
     entrants.c.card_id, entrants.c.card_id == cards_.c.id, entrants.c.player_id == bindparam("player")
@@ -178,11 +178,13 @@ _IS_SCHEDULED = any_row(
     (schedules.c.room_id == rooms.c.id) & (schedules.c.kind == "daily"),
     schedules.c.due_at < bindparam("until"),
 )
-_SELECT_GROUPS_SHOWING = (
-    select(rooms.c.chat_id)
-    .outerjoin_from(rooms, cards_, IS_POST_IN_ROOM & (cards_.c.game_id == _DAILY_ID.scalar_subquery()))
-    .where(in_list(rooms.c.id, "rooms"), _IS_MEMBER | _IS_ENTRANT)
-    .where((cards_.c.topic != cards.DELETED_POST) | (cards_.c.id.is_(None) & _IS_SCHEDULED))
+# As in `POST_ID`, subqueries keep the database from starting with all posts.
+_IS_THAT_POST = IS_POST_IN_ROOM & (cards_.c.game_id == bindparam("game"))
+_POST_IS_VISIBLE = select(cards_.c.topic != cards.DELETED_POST).where(_IS_THAT_POST).scalar_subquery()
+_SELECT_GROUPS_SHOWING = select(rooms.c.chat_id).where(
+    in_list(rooms.c.id, "rooms"),
+    _IS_MEMBER | any_row(cards_.c.id, _IS_THAT_POST, _IS_ENTRANT),
+    func.coalesce(_POST_IS_VISIBLE, _IS_SCHEDULED),
 )
 _SELECT_A_FINISHER = (
     select(contestants.c.player_id)

@@ -8,6 +8,7 @@ from codemojex.play.friends.news import News
 from codemojex.play.views.leaderboards import LeaderBoard, Period
 from codemojex.play.views.posts import DayResult, PostView, Week, WeekRow
 from codemojex.texts import Texts
+from codemojex.texts.contests import OFFERS
 from codemojex.texts.markup import Html
 from tests.texts import makers
 
@@ -17,7 +18,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
         texts.board_moved(),
         texts.contest_lapsed(name),
         *map(texts.say, ("contest-joined", "contest-not-member")),
-        *(texts.contest_offer(subject, "/daily")[0] for subject in ("play", "join", "leave", "schedule")),
+        *(texts.contest_offer(subject)[0] for subject in OFFERS),
         *(text for size in (0, 1, 2_000) for text in _contest(texts, name, size)),
     ]
 

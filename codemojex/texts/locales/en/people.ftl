@@ -79,6 +79,11 @@ top-wins =
         [one] { $n } win
        *[other] { $n } wins
     }
+top-firsts =
+    { $n ->
+        [one] first to crack { $n } code
+       *[other] first to crack { $n } codes
+    }
 top-no-points = No points yet. Send /new and be the first!
 top-none-here = No games finished here in this period. Send /new to start one!
 top-mine = You: { $place }

@@ -79,6 +79,11 @@ top-wins =
         [one] { $n } victoria
        *[other] { $n } victorias
     }
+top-firsts =
+    { $n ->
+        [one] descifró { $n } código antes que nadie
+       *[other] descifró { $n } códigos antes que nadie
+    }
 top-no-points = Aún nadie tiene puntos. ¡Envía /new y estrena la tabla!
 top-none-here = Aquí no hay partidas terminadas en este periodo. ¡Envía /new para empezar una!
 top-mine = Tú: { $place }

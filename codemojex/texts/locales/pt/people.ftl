@@ -79,6 +79,11 @@ top-wins =
         [1] { $n } vitória
        *[other] { $n } vitórias
     }
+top-firsts =
+    { $n ->
+        [one] decifrou { $n } código primeiro
+       *[other] decifrou { $n } códigos primeiro
+    }
 top-no-points = Ninguém pontuou ainda. Mande /new e saia na frente!
 top-none-here = Nenhuma partida terminou aqui nesse período. Mande /new para começar uma!
 top-mine = Você: { $place }
