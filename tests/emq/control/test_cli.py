@@ -492,8 +492,7 @@ async def test_runtime_error_is_one_line_without_a_traceback(
 
     assert done.stdout == ""
     assert done.stderr.startswith("emq: ")
-    assert done.stderr.endswith(" --help\n")
-    assert words.lower() in done.stderr.lower()  # older versions of Typer write 'QUEUE'
+    assert words in done.stderr
     assert done.stderr.count("\n") == 1
 
 
@@ -518,7 +517,8 @@ def test_usage_error_is_printed_on_one_line(arguments: tuple[str, ...], words: s
 
     assert done.stdout == ""
     assert done.stderr.startswith("emq: ")
-    assert words in done.stderr
+    assert done.stderr.endswith(" --help\n")
+    assert words.lower() in done.stderr.lower()  # older versions of Typer write 'QUEUE'
     assert done.stderr.count("\n") == 1
 
 

@@ -74,7 +74,8 @@ async def declared_keys() -> set[tuple[str, tuple[str, ...]]]:
 
 def starts_on(node: redis.Redis, keys: Sequence[str]) -> bool:
     _, reply = asking(node, "EVAL", "return 1", len(keys), *keys)
-    assert reply == 1 or isinstance(reply, redis.exceptions.TryAgainError | redis.exceptions.AskError)
+    is_redirected = isinstance(reply, redis.exceptions.TryAgainError | redis.exceptions.AskError)
+    assert reply == 1 or is_redirected or str(reply).startswith(("TRYAGAIN", "ASK"))  # as in redis-py 5
     return reply == 1
 
 
