@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
+from dataclasses import replace
 from datetime import UTC, datetime
 
 import pytest
@@ -41,6 +42,8 @@ async def test_an_evening_group_plays_for_fifteen_days_without_an_admin(game):
     """They meet at 20:00 in New York, fifty minutes after the previous puzzle has closed."""
     group = await game.group("Supper", "Anna Kowalska", "Christopher Brown", "Christopher Lee", "Ed")
     anna, brown, lee, ed = group.participants.values()
+    # The others have typed their whole name into Telegram's first field.
+    brown.person.user = replace(brown.person.user, first_name="Christopher", last_name="Brown")
     await brown.says("/daily")
     for member in (brown, lee):
         await member.presses(JOIN)

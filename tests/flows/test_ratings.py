@@ -226,7 +226,7 @@ async def test_points_and_totals_are_shown_in_russian(game):
     today = ada.last
     await ada.says("/stats")
 
-    assert today.startswith("🏆 Таблица лидеров · сегодня\n1. Ada · 400 очков · 1 победа\n")
+    assert today.startswith("🏆 Таблица лидеров · сегодня\n1. Ada · 400 очков · 1 код раньше всех\n")
     assert (
         "Игр: 1 · Разгадано кодов: 1\nОчков: 400 · Лучшая игра: 400 · В среднем: 400\nПопыток: 2" in ada.last
     )

@@ -65,7 +65,7 @@ def entrants_of(tx: Connection, room_id: int, game_id: int, day: str) -> list[En
     """Return the members who have finished a daily and the players who pressed Play on its post, best first."""
     rows = tx.execute(_SELECT_ENTRANTS, {"room": room_id, "game": game_id, "day": day})
     return sorted(
-        (Entrant(*row) for row in rows),
+        (Entrant(row.id, row.first_name, row.guesses, row.hints) for row in rows),
         key=lambda each: (each.guesses is None, not each.guesses, each.result.cost),
     )
 

@@ -101,8 +101,8 @@ def post_view(tx: Connection, card: Card, game: GameView, day: str) -> PostView:
         return view
 
     monday, previous_day = _monday(day).isoformat(), day_before(day)
-    params |= {"first": min(monday, previous_day), "last": previous_day}
-    earlier = {row.day: row for row in tx.execute(_SELECT_CLOSED_DAILIES, params)}
+    span = {"first": min(monday, previous_day), "last": previous_day}
+    earlier = {row.day: row for row in tx.execute(_SELECT_CLOSED_DAILIES, {**params, **span})}
     week = _week(tx, room.id, day, names, winner_ids)
     if any(row.was_posted and row.day >= monday for row in earlier.values()):
         week = replace(week, champions=())
