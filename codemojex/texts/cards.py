@@ -141,7 +141,7 @@ def _header(language: Language, view: CardView, now: datetime) -> Html:
             parts.append(say("result-left", guesses_left) if guesses_left > 0 else say("result-none-left"))
         if game.closes_at is not None:
             parts.append(say("card-until", time=language.deadline(game.closes_at, now)))
-    lines = [*_join_in_lines(parts), *_join_in_lines(_daily_goals(language, view))]
+    lines = _join_in_lines([*parts, *_daily_goals(language, view)])
     if view.playing and view.day_closes_at is not None and view.day_closes_at - now <= _COUNTDOWN:
         time_left = language.time_left(int(view.day_closes_at.timestamp()), int(now.timestamp()))
         lines.append(say("card-closes", left=time_left))

@@ -38,7 +38,7 @@ async def test_the_daily_is_one_level_harder_at_weekends(game):
     for _ in range(7):
         ada = await start_daily(game, "Ada")
         levels.append(ada.chat.played.level)
-        big.append(f"· {option_name('normal')} ·" in ada.last)
+        big.append(f"· {option_name('normal')}\n" in ada.last)
         await game.pass_time(days=1)
 
     assert levels == [*[Level.EASY] * 4, *[Level.NORMAL] * 2, Level.EASY]

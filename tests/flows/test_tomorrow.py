@@ -100,7 +100,10 @@ async def test_the_board_shows_the_streak_and_the_friend_to_beat_until_the_playe
     await crack_daily(game, await game.person("Stranger"), 1)
     await lose_daily(loser)
     await ada.says("/daily")
-    assert ada.last.splitlines()[1] == message_text("card-streak", n=1)
+    assert (
+        ada.last.splitlines()[1]
+        == f"{message_text('result-left', n=10)} · {message_text('card-streak', n=1)}"
+    )
 
     await hinted.says("/daily", "/hint", "/hint")
     await crack_daily(game, hinted, 1)

@@ -136,7 +136,7 @@ def test_notice_raises_key_error_for_an_unknown_kind() -> None:
 def test_a_new_game_shows_a_new_player_the_emoji_names_and_nobody_the_fingerprint(learning: bool) -> None:
     text = visible_text(TEXTS.card(makers.card(makers.game(minutes=15), learning=learning), makers.NOON).text)
 
-    assert text.startswith("🔐 Hard level · 12 guesses left · ⏳ until 12:15 UTC\n")
+    assert text.startswith("🔐 Hard level · 12 guesses left\n⏳ until 12:15 UTC\n")
     assert ("🍎 apple · 🍌 banana · 🍇 grapes" in text) == learning
     assert makers.COMMITMENT[:16] not in text
 
