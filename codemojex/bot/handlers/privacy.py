@@ -43,10 +43,9 @@ def privacy_(turn: Turn) -> None:
         case ["forget", *_]:
             turn.show(*_prompt(turn))
         case _:
-            requests = [
-                (turn.texts.say(f"privacy-button-{kind}"), f"/privacy {kind}") for kind in RequestKind
-            ]
-            turn.reply(turn.texts.privacy(), menu(requests))
+            export_button = turn.texts.say("privacy-button-export"), "/privacy export"
+            forget_button = turn.texts.say("privacy-button-forget"), "/privacy forget"
+            turn.reply(turn.texts.privacy(), menu([export_button, forget_button]))
 
 
 def _prompt(turn: Turn) -> Menu:
