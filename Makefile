@@ -101,10 +101,11 @@ test-lowest: $(VENV)/tests ## Run the quick tests and flows on the lowest depend
 	@$(UV) pip install --python build/$@ --resolution lowest-direct -r pyproject.toml --all-extras -e .
 	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) --deselect $(PINS_TEST) $(ARGS)
 
-# emq's floors are lower than the game's, so they override the pins. The tests need the SDK that matches OpenTelemetry's API.
+# emq's floors are lower than the game's, so they override the pins. The tests also need the SDK that matches
+# OpenTelemetry's API, and a Click that gives the oldest Typer no warnings.
 test-lowest-emq: $(VENV)/tests ## Run emq's tests on the lowest dependency versions that packaging/emq allows, in every extra.
 	@$(UV) venv --clear --python $(or $(WITH),$(BIN)/python) build/$@
-	@{ grep -o '"[a-z][][a-z-]*>=[0-9a-z.]*' packaging/emq/pyproject.toml | sed 's/"//; s/>=/==/'; echo 'opentelemetry-sdk>=1'; } \
+	@{ grep -o '"[a-z][][a-z-]*>=[0-9a-z.]*' packaging/emq/pyproject.toml | sed 's/"//; s/>=/==/'; echo 'opentelemetry-sdk>=1'; echo 'click>=8.3'; } \
 		| $(UV) pip compile --python build/$@ --resolution lowest-direct --no-strip-extras -o build/$@/floors.txt - >/dev/null
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e . --override build/$@/floors.txt
 	@build/$@/bin/python $(call TESTS_MARKED,not full) -p tests.support.old_libraries $(if $(NAMED),,tests/emq) $(ARGS)
