@@ -68,9 +68,9 @@ class _Waker:
 async def _push_tokens(thread: LoopThread, queues: Iterable[str]) -> bool:
     """Leave one token for each queue, and return whether the server has answered."""
     steps = (("LPUSH", 1), ("LTRIM", 0, 0), ("PEXPIRE", _TOKEN_TTL_MS))
-    commands = [(verb, wake_key(queue), *args) for queue in queues for verb, *args in steps]
     try:
-        await (await thread.conn()).pipeline(commands)
+        conn = await thread.conn()
+        await conn.pipeline([(verb, wake_key(queue), *args) for queue in queues for verb, *args in steps])
     except EmqError:
         return False
     return True
