@@ -7,7 +7,9 @@ from collections import Counter
 
 from tests.compat.data.rows import Tables
 
-POINTS_ROW = re.compile(r"^(?:You: )?(\d+)\. .* · (\d+) points(?: · (\d+) wins?)?$", re.MULTILINE)
+POINTS_ROW = re.compile(
+    r"^(?:You: )?(\d+)\. .* · (\d+) points(?: · (?:first to crack )?(\d+) (?:win|code)s?)?$", re.MULTILINE
+)
 
 PERIODS = {"/top today": "2026-06-11", "/top week": "2026-W24", "/top all": "all"}
 """The stored period that each command shows on the day when the recordings stop."""
