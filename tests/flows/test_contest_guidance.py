@@ -26,6 +26,17 @@ async def test_the_greeting_stays_when_its_buttons_are_pressed(game, button, gre
     assert has_message(group.last, "post-how") == (button == "/settings daily")
 
 
+async def test_the_greetings_daily_button_gives_an_ordinary_member_todays_post(game):
+    group = await game.group("Fruit", "Bo", admins=["Ada"])
+
+    answer = await group.bo.presses("/settings daily")
+
+    assert has_message(answer, "greet-daily-once")
+    assert has_message(group.last, "post-how")
+    await game.pass_time(days=1, hours=12)
+    assert sum(has_message(text, "post-how") for text in group.texts) <= 1  # nothing was scheduled
+
+
 @pytest.mark.parametrize("guess", ["🍎🍌🍇🍓🍒", "/guess 🍎🍌🍇🍓🍒"])
 async def test_a_guess_in_reply_to_the_post_leads_to_the_daily_and_onto_the_post(game, guess):
     group = await contest(game)

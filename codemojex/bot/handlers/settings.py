@@ -8,8 +8,8 @@ from codemojex.bot.commands import AdminLookup, Menu, command
 from codemojex.bot.filters import ANONYMOUS, PERSON
 from codemojex.bot.turn import Turn
 from codemojex.game.calendar import format_clock, minute_of_day
-from codemojex.game.refusals import NotASetting
-from codemojex.play.actions import settings
+from codemojex.game.refusals import AdminsOnly, NotASetting
+from codemojex.play.actions import contests, settings
 from codemojex.play.actions.settings import CurrentSettings
 from codemojex.play.actions.types import PERSONAL_SETTINGS, Setting, settings_of
 from codemojex.texts import Texts, texts_in
@@ -46,13 +46,24 @@ def settings_(turn: Turn) -> None:
     elif word is None:
         _show_choices(turn, setting, settings.show_one(turn.ctx, setting.name))
     else:
+        _change(turn, setting, word)
+
+
+def _change(turn: Turn, setting: Setting, word: str) -> None:
+    # The button on a group's greeting has no menu to update, and a new one would be sent to every member.
+    is_from_greeting = turn.pressed is not None and not turn.private and turn.pressed_message is None
+    try:
         change = settings.change(turn.ctx, setting.name, word)
-        texts = texts_in(change.language)
-        # The button on a group's greeting has no menu to update, and a new one would be sent to every member.
-        has_no_menu = turn.pressed is not None and not turn.private and turn.pressed_message is None
-        turn.toast(to_plain_text(texts.setting_changed(setting.name, word)), alert=has_no_menu)
-        if not has_no_menu:
-            _show_all(turn, texts, change.current, more=_is_on_more_page(turn, setting.name))
+    except AdminsOnly:
+        if not is_from_greeting or setting.name != "daily":
+            raise
+        contests.post(turn.ctx)  # anyone may ask for a post, and it leads to the contest
+        turn.toast(to_plain_text(turn.texts.say("greet-daily-once")), alert=True)
+        return
+    texts = texts_in(change.language)
+    turn.toast(to_plain_text(texts.setting_changed(setting.name, word)), alert=is_from_greeting)
+    if not is_from_greeting:
+        _show_all(turn, texts, change.current, more=_is_on_more_page(turn, setting.name))
 
 
 def read_setting(
@@ -113,9 +124,8 @@ def _show_choices(turn: Turn, setting: Setting, value: str) -> None:
         texts.back(),
         f"/settings {_MORE_ARGUMENT}" if _is_on_more_page(turn, setting.name) else "/settings",
     )
-    first_row = (
-        [buttons.pop(0)] if setting.name == "daily" else []
-    )  # its long label would leave one time per row
+    # The long label of the daily's first choice would leave room for only one time in each row.
+    first_row = [buttons.pop(0)] if setting.name == "daily" else []
     turn.show(
         texts.setting(setting.name, local_time), menu(first_row, *arrange_in_rows(buttons), [back_button])
     )

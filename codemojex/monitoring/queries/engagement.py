@@ -65,9 +65,8 @@ async def engagement(read: Read, now: datetime, tz: str) -> Engagement:
     """Return the numbers as of ``now``. Days are calendar days in ``tz``, which is DAILY_TZ."""
     first_day = (local_date(now, tz) - timedelta(days=_WEEK_DAYS - 1)).isoformat()
     groups, groups_query = 0, _active_groups_query(first_day, at_minute(first_day, 0, tz))
-    async for ids in ranges(
-        read, rooms.c.chat_id, last=-1, size=_ROOMS_PER_QUERY
-    ):  # groups have negative ids
+    # Groups have negative ids.
+    async for ids in ranges(read, rooms.c.chat_id, last=-1, size=_ROOMS_PER_QUERY):
         groups += len(await read(partial(_rows, query=groups_query, params=ids)))
     dailies_query = select(func.coalesce(func.sum(tallies.c.players), 0)).where(tallies.c.day >= first_day)
     dailies = await read(lambda tx: tx.execute(dailies_query).scalar_one())
