@@ -171,6 +171,8 @@ def parse_url(url: str) -> Endpoint:
     if kind is Kind.TCP and not credentials and not authority.partition(":")[0]:
         authority = f"localhost{authority}"
     display_url = f"{scheme.lower()}://{authority}{parts.path}"
+    if options.get("db") or ("db" in options and kind is not Kind.UNIX and parts.path.strip("/")):
+        display_url += f"?db={options['db']}"  # it overrides a number in the path
     if kind is Kind.UNIX:
         return _unix_endpoint(display_url, parts.path, authority, options)
     return _tcp_endpoint(

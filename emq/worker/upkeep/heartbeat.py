@@ -173,7 +173,7 @@ class Heartbeat:
         if not self._has_warned:
             self._has_warned = True
             log.warning(
-                "cannot write the heartbeat of queue %s; jobs still run, but this worker is not listed: %s",
+                "cannot write the heartbeat of queue %s, so this worker is not listed: %s",
                 self._dispatcher.slots.queue,
                 reason_of(error),
                 extra={"event_key": "emq.worker.heartbeat_refused"},

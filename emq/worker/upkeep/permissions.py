@@ -28,11 +28,13 @@ async def warn_of_refused_commands(queue: Queue) -> bool:
     except ServerRefused:
         return False
     if commands:
+        # The server does not say whether it refuses PUBLISH or its channel.
+        channels = [f"&{Keyspace(queue.name).base}*"] if "publish" in commands else []
         log.error(
             "the server account lacks permissions, so queue %s may repeat jobs, exceed its limits or drop events. "
-            "Add %s to its ACL, with the key and channel patterns of the deployment guide",
+            "Add %s to its ACL",
             queue.name,
-            " ".join(f"+{command}" for command in commands),
+            " ".join([*(f"+{name}" for name in commands), *channels]),
             extra={"event_key": "emq.worker.permissions_missing"},
         )
     return True

@@ -78,7 +78,7 @@ async def test_a_worker_asks_about_every_command_that_a_script_needs(own_real_se
         assert set(await refused_commands(conn.queue("mail"))) == script_commands - OPTIONAL
 
 
-@pytest.mark.parametrize(("rule", "cure"), [("-pexpire", "+pexpire"), ("resetchannels", "+publish")])
+@pytest.mark.parametrize(("rule", "cure"), [("-pexpire", "+pexpire"), ("resetchannels", "&emq:{mail}:*")])
 async def test_a_worker_names_a_missing_permission_and_still_works(own_real_server, caplog, rule, cure):
     async def handle(job) -> None:
         pass

@@ -36,6 +36,21 @@ def test_parse_url_returns_the_kind_hosts_and_options(
     assert options.items() <= endpoint.options.items()
 
 
+@pytest.mark.parametrize(
+    ("url", "shown"),
+    [
+        ("redis://:pw@h/0?db=9&password=pw", "redis://h/0?db=9"),
+        ("redis://h/9?db=0", "redis://h/9?db=0"),
+        ("redis://h/9", "redis://h/9"),
+        ("unix:///run/v.sock?db=3", "unix:///run/v.sock?db=3"),
+        ("unix:///run/v.sock?db=0", "unix:///run/v.sock"),
+    ],
+)
+def test_the_displayed_url_names_the_database_in_use(url: str, shown: str) -> None:
+    assert parse_url(url).display_url == shown
+    assert parse_url(shown).options.get("db", 0) == parse_url(url).options["db"]
+
+
 def test_timeouts_are_always_set() -> None:
     endpoint = parse_url("redis://h")
 
