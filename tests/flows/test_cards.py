@@ -114,12 +114,10 @@ async def test_friends_in_a_room_see_each_others_progress_at_once(game):
     assert NEAR in bo.last
 
 
-@pytest.mark.parametrize(("where", "boards"), [("alone", 2), ("group", 1)])
-async def test_old_card_that_cannot_be_deleted_has_its_keyboard_removed(game, where, boards):
+async def test_old_card_that_cannot_be_deleted_has_its_keyboard_removed(game):
     # Telegram refuses to delete the card, as it does for old messages.
-    group = await game.group("Fruit", "Ada")
-    ada = group.ada if where == "group" else group.ada.alone
-    await ada.says("/new 1440" if where == "group" else "/new")
+    ada = await game.person("Ada")
+    await ada.says("/new")
     game.telegram.fail_next(
         "deleteMessage", ada.chat.id, 400, description="Bad Request: message can't be deleted for everyone"
     )
@@ -127,7 +125,17 @@ async def test_old_card_that_cannot_be_deleted_has_its_keyboard_removed(game, wh
     await ada.says("/board", "/board")
 
     assert len(cards(ada.chat)) == 1
-    assert sum("🔐" in text for text in ada.chat.texts) == boards
+    assert sum("🔐" in text for text in ada.chat.texts) == 2
+
+
+async def test_a_groups_old_board_is_emptied_before_it_is_deleted(game):
+    group = await game.group("Fruit", "Ada")
+    await group.ada.says("/new 1440")
+
+    await group.ada.says("/board", "/board")
+
+    assert len(cards(group.ada.chat)) == 1
+    assert sum("🔐" in text for text in group.texts) == 1
 
 
 @pytest.mark.realtime  # bounds the latency that players see
