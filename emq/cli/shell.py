@@ -33,7 +33,7 @@ T = TypeVar("T")
 
 _UNWRAPPED_CHARS = 14
 
-UsageError = cast("type[typer.BadParameter]", typer.BadParameter.__base__)
+UsageError: type[typer.BadParameter] = cast("type[typer.BadParameter]", typer.BadParameter.__base__)
 """The error for any invalid command line. Typer does not export it, and took it from Click before version 0.26."""
 
 Queue = Annotated[str, typer.Argument(help="Queue name.", show_default=False)]

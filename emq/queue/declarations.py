@@ -155,7 +155,7 @@ class Declarations:
         self._adopts = adopts
         self._has_synced = False
         self.checks: Sequence[Entry] = ()
-        self.generation = ""
+        self.generation: str = ""
         self.schedules: list[Schedule] = [each for each in declared if isinstance(each, Schedule)]
 
     def without_schedules(self) -> Declarations:

@@ -103,7 +103,7 @@ class RepeatCopies:
         return fitting_names
 
     async def _restore(self) -> None:
-        """Register each repeat again. One that a task has just declared anew gets only its next time."""
+        """Register each repeat again. If a task has already declared one, restore only its next time."""
         calls = []
         for name, repeat in self._copies.items():
             schedule = ("every_ms", repeat.every_ms) if repeat.every_ms else ("cron", repeat.cron)

@@ -35,7 +35,7 @@ greet = 👋 <b>Hi, everyone!</b> I pick a secret code of emojis, and the first 
 greet-sees-all = Tap Play, then guess with the buttons or just send emojis.
 greet-privacy = Tap Play, then guess with the buttons or with /guess. Make me an admin, and you can just send emojis.
 greet-daily = 📅 Post the puzzle every day
-greet-daily-once = Only admins can schedule the posts, but here's today's puzzle!
+greet-daily-once = { refused-admins-only } But here's today's puzzle!
 
 ## Help pages
 

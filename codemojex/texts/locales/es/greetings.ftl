@@ -43,7 +43,7 @@ greet = 👋 <b>¡Hola a todo el grupo!</b> Yo elijo un código secreto de emoji
 greet-sees-all = Toca Jugar y luego usa los botones o envía los emojis directamente.
 greet-privacy = Toca Jugar y luego usa los botones o /guess. Si me haces admin, bastará con enviar los emojis.
 greet-daily = 📅 Publicar el reto cada día
-greet-daily-once = Solo los admins pueden programar las publicaciones, ¡pero aquí tienes el reto de hoy!
+greet-daily-once = { refused-admins-only } ¡Pero aquí tienes el reto de hoy!
 
 ## Páginas de ayuda
 

@@ -43,7 +43,7 @@ greet = 👋 <b>Oi, pessoal!</b> Eu escolho um código secreto de emojis, e venc
 greet-sees-all = Toquem em Jogar e deem palpites pelos botões ou mandando emojis.
 greet-privacy = Toquem em Jogar e deem palpites pelos botões ou com /guess. Se eu virar admin, é só mandar os emojis.
 greet-daily = 📅 Publicar o enigma todo dia
-greet-daily-once = Só admins podem agendar as publicações, mas aqui está o enigma de hoje!
+greet-daily-once = { refused-admins-only } Mas aqui está o enigma de hoje!
 
 ## Help pages
 
