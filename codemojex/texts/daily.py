@@ -50,6 +50,10 @@ class DailyTexts(TextsMixin):
         """Say that the daily is played in a private chat, with a ``link`` to it."""
         return self._say("daily-in-group", link=link)
 
+    def reminders_in_private(self, link: str) -> Html:
+        """Say that reminders are set in a private chat, with a ``link`` to the daily there."""
+        return self._say("daily-remind-in-private", link=link)
+
     def daily_done_buttons(self, data: payloads.DailyDone) -> dict[str, Any]:
         """Return the buttons of a ``daily_done`` notice: Share, at most two others, any groups and today's puzzle."""
         news = news_of(data) or News()

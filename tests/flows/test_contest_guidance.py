@@ -95,9 +95,12 @@ async def test_join_and_leave_offer_the_contests_buttons(game):
     assert await group.bo.presses(group.buttons[0]) == message_text("contest-left")
     assert not saw_message(group, "only-in-private")
 
-    for private_command in ("/join K7QP3M", "/daily remind 20:00"):
-        await group.bo.says(private_command)
-        assert has_message(group.last, "only-in-private")
+    for command, key in (
+        ("/join K7QP3M", "only-in-private"),
+        ("/daily remind 20:00", "daily-remind-in-private"),
+    ):
+        await group.bo.says(command)
+        assert has_message(group.last, key)
 
 
 @pytest.mark.parametrize("argument", ["off", "on", "8pm"])

@@ -18,6 +18,8 @@ SAMPLE_REFUSALS: list[GuessRefused | GameRefused] = [
     *_WITHOUT_ARGUMENTS,
     refusals.WrongLength(7, 6),
     refusals.Empty(4),
+    refusals.NoGame(),
+    refusals.NoGame(daily_paused=True),
     refusals.NotASetting("<b>", ("level",)),
     refusals.TooLong(4_000, 256, 5),
     refusals.Unknown(((3, "🥝"),)),

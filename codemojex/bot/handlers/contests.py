@@ -41,7 +41,7 @@ def _offer_for_arguments(turn: Turn) -> None:
     """Answer ``/daily`` with words that are meant for the settings or for the private chat, or that may be a guess."""
     words = times.translate_keywords(turn.args)
     if words[:1] in (["remind"], ["zone"], ["clock"]):
-        only_in_private(turn)
+        turn.reply(turn.texts.reminders_in_private(daily_link(turn.bot)))
     elif words in (["off"], ["usual"]) or times.read_time(words):  # "on" is a synonym of "usual"
         turn.reply(*turn.texts.contest_offer("schedule"))
     else:

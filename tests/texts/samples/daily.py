@@ -26,6 +26,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
             texts.daily_already_finished(),
             texts.daily_paused(),
             texts.daily_in_group(LINK),
+            texts.reminders_in_private(LINK),
             texts.share_not_yet(),
         ),
     ]

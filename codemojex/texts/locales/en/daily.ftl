@@ -41,6 +41,7 @@ daily-already = You've finished today's puzzle. Your result is on its way.
 daily-left = 📅 Daily puzzle paused. You can finish it later today.
 in-daily = 📅 You're still playing the daily puzzle. Finish it first, or send /leave to switch to your room's game now.
 daily-in-group = 📅 No spoilers here! Play the daily puzzle in a private chat with me: { $link }
+daily-remind-in-private = 🔔 Reminders are personal. Set yours in a private chat with me: { $link }
 button-daily = ▶️ Play
 button-in-chat = 💬 Play in chat
 button-daily-in-chat = 💬 Daily in chat

@@ -40,6 +40,7 @@ daily-already = Ya terminaste el reto de hoy. Tu resultado está en camino.
 daily-left = 📅 Reto diario en pausa. Puedes terminarlo hoy más tarde.
 in-daily = 📅 Sigues en el reto diario. Termínalo primero o envía /leave para pasar ya a la partida de tu sala.
 daily-in-group = 📅 ¡Aquí, nada de spoilers! Juega el reto diario conmigo por privado: { $link }
+daily-remind-in-private = 🔔 Los recordatorios son personales. Configura el tuyo en un chat privado conmigo: { $link }
 button-daily = ▶️ Jugar
 button-in-chat = 💬 Jugar en el chat
 button-daily-in-chat = 💬 Reto en el chat

@@ -41,6 +41,7 @@ daily-already = Você já terminou o enigma de hoje. Seu resultado está a camin
 daily-left = 📅 Enigma do dia pausado. Você pode terminar ainda hoje.
 in-daily = 📅 Você ainda está no enigma do dia. Termine primeiro ou mande /leave para ir já para a partida da sua sala.
 daily-in-group = 📅 Sem spoilers aqui! Jogue o enigma do dia no privado comigo: { $link }
+daily-remind-in-private = 🔔 Os lembretes são pessoais. Configure o seu em uma conversa privada comigo: { $link }
 button-daily = ▶️ Jogar
 button-in-chat = 💬 Jogar no chat
 button-daily-in-chat = 💬 Enigma no chat
