@@ -181,7 +181,7 @@ async def request_costs(front_ends, token, first_visitor_id):
     assert (len(view.friends), len(view.received)) == (MAX_FRIENDS, friendships.MAX_LISTED_REQUESTS)
     assert sum(row.hints for row in view.results) == MAX_FRIENDS - 2
     await measure("compare", store.read(lambda tx: comparison.compare(tx, SENDER_ID, TODAY)))
-    await measure("result", store.read(lambda tx: news._result_news(tx, SENDER_ID, TODAY, T0)))
+    await measure("result", store.read(lambda tx: news._result_news(tx, SENDER_ID, TODAY, T0, T0)))
     await measure("reminder", store.read(lambda tx: news._reminder_news(tx, SENDER_ID, TODAY)))
     await measure("decline", run(SENDER_ID, friends.remove, view.keys[view.received[0].player_id]))
     for player_id in (first_visitor_id, first_visitor_id + 1):
