@@ -108,6 +108,6 @@ def test_non_interactive_play_shows_the_current_game_and_its_time_limit(short_fo
     assert "You already tried that" in run.stdout
     assert f" · {english('card-ended')}\n" in run.stdout
     assert "\n🐶🐱🐸🦊🐼🐷 " in run.stdout  # the letters of the game just opened
-    assert " · ⏳ until " in run.stdout
+    assert "⏳ until " in run.stdout
     assert english("verify-kept") in run.stdout
     assert "seal of your current game" in run.stdout

@@ -33,9 +33,13 @@ async def test_clicking_a_command_in_a_message_sends_it(windows):
     await ada.starts()
 
     await ada.says("/privacy")
-    await (await ada.sees("/privacy export")).get_by_role("button", name="/privacy").first.click()
+    page = await ada.sees("/privacy export")
+    await expect(page.get_by_role("button", name="/privacy")).to_have_count(
+        0
+    )  # it has an argument, so it is code
+    await page.get_by_role("button", name="/settings").first.click()
 
-    await expect(ada.log.locator("[data-id]").filter(has_text="/privacy export")).to_have_count(2)
+    await expect(ada.log.locator("[data-id]").filter(has_text="/settings")).to_have_count(2)
 
 
 async def test_typing_a_slash_lists_the_bot_commands(windows):
