@@ -102,10 +102,10 @@ if TYPE_CHECKING:
     from .app import App, AppTask, PreparedCall, SyncJob, SyncTaskHandle, Task, TaskHandle, from_thread, task
     from .app.running.apps import tasks
     from .embedded.server import EmbeddedServer
+    from .monitoring.metrics import Metric
     from .queue.admin import Admin
     from .queue.dead_letters import DeadLetters
     from .queue.flows import Child, Flow
-    from .queue.metrics import Metric
     from .queue.repair import Orphan
     from .queue.views import Ages, DeadLetter, Failure, State, Throughput
 
@@ -234,7 +234,7 @@ _LAZY_IMPORTS = {
     "EmbeddedServer": "embedded.server",
     "Failure": "queue.views",
     "Flow": "queue.flows",
-    "Metric": "queue.metrics",
+    "Metric": "monitoring.metrics",
     "Orphan": "queue.repair",
     "PreparedCall": "app",
     "State": "queue.views",

@@ -1,5 +1,5 @@
 """Metrics of queues and workers, for any monitoring system."""
 
-from .queue.metrics import Metric, MetricKind, of_queue, of_worker
+from .monitoring.metrics import Metric, MetricKind, of_queue, of_worker
 
 __all__ = ["Metric", "MetricKind", "of_queue", "of_worker"]

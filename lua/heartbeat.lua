@@ -9,7 +9,7 @@ An entry is four values. `ended` and `failed` are ms before now, which are store
   'HGET' or 'SCARD', key, field, value                        expect this reply, or '' for none
   'ZSCORE', key, member, ''                                   expect this member
 
-Counts are pairs of an index and a number, all joined by spaces; see emq/queue/journal.py. Each is stored as
+Counts are pairs of an index and a number, all joined by spaces; see emq/monitoring/journal.py. Each is stored as
 ' index:number'. A key omits the base.
 
 KEYS   1 workers    hash    worker -> its latest batch number and its state

@@ -94,7 +94,7 @@ def _resolve(text: str) -> str:
 
 def _stop(as_json: bool) -> None:
     from codemojex.upkeep.queries import broadcasts
-    from emq.display import format_count
+    from emq.monitoring.display import format_count
 
     was_stopped = transact(broadcasts.stop)
     skipped_count = read(lambda tx, _: broadcasts.count_unqueued(tx)) if was_stopped else 0
@@ -185,7 +185,7 @@ def _render(text: str, translations: Mapping[str, str]) -> dict[str, str]:
 def _send(messages: Mapping[str, str], *, dry_run: bool, yes: bool, as_json: bool, uses_stdin: bool) -> None:
     from codemojex.texts.markup import to_plain_text
     from codemojex.upkeep.queries import broadcasts
-    from emq.display import format_count
+    from emq.monitoring.display import format_count
 
     counts = read(lambda tx, _: broadcasts.count_recipients(tx))
     texts = {code: to_plain_text(message) for code, message in messages.items()}

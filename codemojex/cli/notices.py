@@ -45,7 +45,7 @@ def drop(
 ) -> None:
     """Discard a chat's pending messages."""
     from codemojex.play.outbox.outbox import drop_chat
-    from emq.display import format_count
+    from emq.monitoring.display import format_count
 
     count = transact(lambda tx, now: drop_chat(tx, chat, "dropped by an operator", now))
     show_result(
@@ -66,8 +66,8 @@ def retry(
 ) -> None:
     """Queue dropped messages again. Delivered messages are not repeated."""
     from codemojex.upkeep.queries import sweep
-    from emq.display import format_count
     from emq.ids import is_valid
+    from emq.monitoring.display import format_count
 
     ids = [word for word in which if is_valid(word)]
     if invalid_words := [word for word in which if word not in ids and not re.fullmatch(r"-?\d{1,16}", word)]:

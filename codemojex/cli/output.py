@@ -54,7 +54,7 @@ def show_table(rows: Sequence[Mapping[str, object]]) -> None:
 
 def _format_cell(value: object) -> str:
     """Format a value on one line, so that a line break in a player's name cannot fake an extra table row."""
-    from emq.display import printable
+    from emq.monitoring.display import printable
 
     if value is None:
         return "-"

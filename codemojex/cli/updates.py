@@ -34,7 +34,7 @@ def replay(
 ) -> None:
     """Process failed updates again at the bot's next start, for example after an upgrade."""
     from codemojex.play.admission import updates
-    from emq.display import format_count
+    from emq.monitoring.display import format_count
 
     count = transact(lambda tx, _: updates.replay(tx, ids or ()))
     message = f"The bot will replay {format_count(count, 'update')} at its next start."

@@ -46,8 +46,8 @@ from emq.console.markup import (
     tag,
 )
 from emq.console.routing import Answer, Page, Request, Section, unavailable_page
-from emq.display import format_age, format_count
 from emq.ids import is_valid
+from emq.monitoring.display import format_age, format_count
 
 _MAX_CHART_GUESSES = 2_000
 """The charts cover at most this many of the newest guesses, and go back at most `_MAX_CHART_SPAN_S` seconds."""

@@ -23,8 +23,8 @@ from codemojex.monitoring.readiness import PartState
 from codemojex.monitoring.roles import RoleStatus
 from codemojex.outbound.notifier import NoticeCounts, Notifier
 from codemojex.telemetry.histogram import BUCKET_BOUNDS_S, Histogram
-from emq.queue import metrics
-from emq.queue.metrics import Metric, MetricKind
+from emq.monitoring import metrics
+from emq.monitoring.metrics import Metric, MetricKind
 
 if TYPE_CHECKING:
     from codemojex.miniapp.server import MiniAppServer

@@ -12,7 +12,7 @@ from codemojex.monitoring.parts import Parts
 from codemojex.monitoring.probe import Probe, explain_error
 from codemojex.monitoring.readiness import PartState
 from codemojex.store import deployment
-from emq.queue.metrics import Metric, of_queue
+from emq.monitoring.metrics import Metric, of_queue
 
 
 class Prober:

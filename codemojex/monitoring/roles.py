@@ -13,7 +13,7 @@ from codemojex.store import heartbeats
 from codemojex.store.clock import database_time
 from codemojex.store.heartbeats import Heartbeat, ProcessState, Role, is_recent
 from codemojex.store.schema import guesses, notices, updates
-from emq.display import format_age, format_count
+from emq.monitoring.display import format_age, format_count
 
 _PAST_ACTIVITY_BY_ROLE = {
     Role.BOT: exists().select_from(updates),

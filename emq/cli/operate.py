@@ -11,9 +11,10 @@ from typing import Annotated
 import typer
 
 from ..connection.connector import Connector
-from ..display import describe_lane, format_count, lane_name
 from ..errors import EmqError, Gone, WrongState
 from ..keys import Keyspace
+from ..monitoring.display import describe_lane, format_count, lane_name
+from ..monitoring.status import describe_extra_run
 from ..queue.admin import Admin
 from ..queue.dead_letters import DeadLetters
 from ..queue.declarations import tasks_of_lanes
@@ -22,7 +23,6 @@ from ..queue.lanes import Lanes
 from ..queue.search import Search, Selection
 from ..queue.views import State
 from ..results import Refused, Requeued
-from ..status import describe_extra_run
 from .shell import (
     DEFAULT_URL,
     Json,

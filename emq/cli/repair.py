@@ -8,9 +8,9 @@ from typing import Annotated
 import typer
 
 from ..connection.connector import Connector
-from ..display import format_count
 from ..errors import EmqError
 from ..keys import Keyspace
+from ..monitoring.display import format_count
 from ..queue.repair import Orphan, repair_lanes, repair_orphans
 from .shell import DEFAULT_URL, Json, Queue, Url, echo, on, print_json, print_result, show_progress
 

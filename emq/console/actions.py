@@ -5,13 +5,13 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Sequence
 
-from ..display import format_count, lane_name, text
 from ..errors import Gone, WrongState
+from ..monitoring.display import format_count, lane_name, text
+from ..monitoring.status import describe_extra_run
 from ..queue.flow_children import dead_children
 from ..queue.jobs import Queue
 from ..queue.search import Search, Selection
 from ..results import Requeued
-from ..status import describe_extra_run
 from ..support.digits import read_number
 from .forms import unquote
 from .routing import Request

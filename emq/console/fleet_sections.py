@@ -7,12 +7,12 @@ from collections.abc import Sequence
 from itertools import groupby
 from operator import itemgetter
 
-from ..display import task_label
-from ..previews import Previews
+from ..monitoring.display import task_label
+from ..monitoring.journal import read_last_runs
+from ..monitoring.metrics import Metric, fleet_metrics, of_queue
+from ..monitoring.previews import Previews
+from ..monitoring.status import ranked_tasks, ranked_workers
 from ..queue.jobs import Queue
-from ..queue.journal import read_last_runs
-from ..queue.metrics import Metric, fleet_metrics, of_queue
-from ..status import ranked_tasks, ranked_workers
 from . import pages
 from .history import History
 from .markup import Html, join, live

@@ -12,10 +12,10 @@ from operator import attrgetter
 from ..connection.connector import Connector
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..errors import EmqError, NotSent, ServerRefused, reason_of
+from ..monitoring.journal import queues_with_workers
+from ..monitoring.status import Snapshot, take_snapshot
 from ..queue.jobs import Queue
-from ..queue.journal import queues_with_workers
 from ..results import Counts
-from ..status import Snapshot, take_snapshot
 from .markup import Points
 
 SAMPLE_INTERVAL_S = 2.0

@@ -7,7 +7,7 @@ import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TypeAlias
 
-from ..display import format_age, format_ago, format_timestamp, printable
+from ..monitoring.display import format_age, format_ago, format_timestamp, printable
 
 
 class Html(str):

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping
 from urllib.parse import urlencode
 
-from ..display import task_label
 from ..ids import is_valid
-from ..previews import PAGE_LOG_BYTES, Previews
+from ..monitoring.display import task_label
+from ..monitoring.journal import read_last_runs, read_tasks
+from ..monitoring.previews import PAGE_LOG_BYTES, Previews
+from ..monitoring.status import Snapshot, Status, read_starts
 from ..queue.declarations import tasks_of_lanes
 from ..queue.jobs import Queue
-from ..queue.journal import read_last_runs, read_tasks
 from ..queue.search import ListedState, Search, Selection
 from ..queue.views import State
-from ..status import Snapshot, Status, read_starts
 from . import pages
 from .actions import run_action
 from .history import History

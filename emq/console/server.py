@@ -149,7 +149,7 @@ class _Console:
             await exchange.send(401, message, {**PLAIN_TEXT_HEADERS, "WWW-Authenticate": "Bearer"})
             return
         try:
-            from ..prometheus import _response, registry  # an optional dependency
+            from ..monitoring.prometheus import _response, registry  # an optional dependency
         except ImportError as error:
             raise Refusal(HTTPStatus.NOT_IMPLEMENTED, "/metrics needs emq's `prometheus` extra.") from error
         try:

@@ -12,7 +12,7 @@ from ..backoff import OUTAGE_FIRST_DELAY_MS, OUTAGE_MAX_DELAY_MS, exponential
 from ..connection.connector import Connector
 from ..errors import EmqError, NotSent, OutboxError, ServerRefused, Uncertain
 from ..ids import unix_ms
-from ..queue.metrics import Metric, _outbox_metrics
+from ..monitoring.metrics import Metric, _outbox_metrics
 from ..support.background import cancel_and_wait, start_task, wait_at_most
 from ..support.clock import now
 from .database import Database

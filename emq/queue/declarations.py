@@ -20,7 +20,7 @@ from .jobs import Queue
 from .lanes import set_rate
 
 if TYPE_CHECKING:
-    from .journal import Entry
+    from ..monitoring.journal import Entry
 
 DECLARATION_TTL_S = 60
 

@@ -12,7 +12,7 @@ from prometheus_client.metrics_core import Metric
 from prometheus_client.parser import text_string_to_metric_families
 
 import emq
-from emq.queue.metrics import fleet_metrics
+from emq.monitoring.metrics import fleet_metrics
 from tests.emq.control.work_command import work_command
 from tests.support.databases import sqlite_url  # noqa: F401  a fixture by import
 from tests.system.deployment import Deployment

@@ -9,7 +9,7 @@ from typing import Any
 
 import emq
 from emq.keys import Keyspace
-from emq.queue.journal import BOUNDS_S, FAILURES, HOUR_MS, Entry, write_heartbeat
+from emq.monitoring.journal import BOUNDS_S, FAILURES, HOUR_MS, Entry, write_heartbeat
 
 
 def state_of(host: str = "web-1", pid: int = 7, **changes: Any) -> dict[str, Any]:

@@ -40,20 +40,20 @@ async def json_field(case: Case) -> None:
     assert json.loads(await command(case, "job", id, "--json"))["payload"] == "x" * case.limit + "…"
 
 
-@exceeds("emq.previews.PAGE_LOG_BYTES")
+@exceeds("emq.monitoring.previews.PAGE_LOG_BYTES")
 async def log_page(case: Case) -> None:
     id = await job_with_a_huge_log_line(case.queue)
     assert MARKER in await page(case, "job", id=id)
     assert len(await command(case, "job", id)) < case.limit
 
 
-@exceeds("emq.previews.JSON_LOG_BYTES")
+@exceeds("emq.monitoring.previews.JSON_LOG_BYTES")
 async def json_log(case: Case) -> None:
     id = await job_with_a_huge_log_line(case.queue)
     assert MARKER in await command(case, "job", id, "--json")
 
 
-@exceeds("emq.previews.PREVIEW_BYTES")
+@exceeds("emq.monitoring.previews.PREVIEW_BYTES")
 async def stored_values(case: Case) -> None:
     make, value = Maker(case.queue.conn, case.queue.name), b"x" * 8_000_000
     id = (await make.dead()).id

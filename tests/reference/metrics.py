@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import fields
 
 from codemojex.monitoring import metric_definitions as definitions
-from emq.queue.metrics import (
+from emq.monitoring.metrics import (
     Metric,
     _duration_metrics,
     _fleet_metrics,
@@ -41,7 +41,7 @@ def render() -> str:
     counts, ages = (kind(**{each.name: 0 for each in fields(kind)}) for kind in (Counts, Ages))
     return page(
         "Metrics",
-        "codemojex/monitoring/metric_definitions.py and emq/queue/metrics.py",
+        "codemojex/monitoring/metric_definitions.py and emq/monitoring/metrics.py",
         INTRO,
         "## Deployment",
         "Every process reports the same values, so aggregate them with `max`.",

@@ -73,7 +73,7 @@ def test_api_reference_has_every_exported_name():
 
     assert [name for name in names if f'id="{name}"' not in html] == ["emq.metrics", "emq.sync"]  # modules
     assert 'id="emq.sync.Lanes.rate"' in html
-    assert 'id="emq.queue.metrics.of_queue"' in html
+    assert 'id="emq.metrics.of_queue"' in html
 
 
 @pytest.mark.parametrize(

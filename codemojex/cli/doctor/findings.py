@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from codemojex.cli import echo
 from codemojex.monitoring.findings import CAUSES, Finding, Level
-from emq.display import printable
+from emq.monitoring.display import printable
 
 __all__ = ["Finding", "Level", "blame_full_disk", "print_findings"]
 

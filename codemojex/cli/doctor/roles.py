@@ -16,7 +16,7 @@ from codemojex.play.outbox import unreadable
 from codemojex.process.connections import open_database
 from codemojex.store.errors import StoreError
 from codemojex.store.heartbeats import Role, release_number
-from emq.display import format_count
+from emq.monitoring.display import format_count
 
 
 async def check_roles(settings: Settings) -> tuple[list[Finding], dict[str, Any]]:

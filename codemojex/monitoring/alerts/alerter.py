@@ -15,7 +15,7 @@ from codemojex.monitoring.alerts.copies import COPY_ERRORS, Copy
 from codemojex.monitoring.alerts.ledger import Ledger
 from codemojex.monitoring.findings import Finding, Level
 from codemojex.telemetry.redaction import redact_secrets
-from emq.display import printable
+from emq.monitoring.display import printable
 
 log = structlog.get_logger(__name__)
 

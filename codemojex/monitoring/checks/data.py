@@ -10,7 +10,7 @@ from codemojex.monitoring.findings import Finding, Level
 from codemojex.store.driver_errors import RESTORE_ADVICE
 from codemojex.store.integrity import known_damage
 from codemojex.upkeep.daily_check.inspection import known_audit
-from emq.display import format_age
+from emq.monitoring.display import format_age
 
 AUDIT_FIX = "run `codemojex audit` for examples and the fix"
 

@@ -12,7 +12,7 @@ from codemojex.monitoring.findings import OFF, EarlyWarning, Finding, Level
 from codemojex.store.errors import StoreError
 from codemojex.store.urls import database_url
 from codemojex.upkeep.backups.status import BackupStatus
-from emq.display import format_age
+from emq.monitoring.display import format_age
 
 # A disk rarely shows exactly zero, because a write that does not fit gives its blocks back.
 _FULL_BELOW_BYTES = 1_000_000

@@ -13,7 +13,7 @@ import aiohttp
 
 from codemojex.monitoring.findings import EarlyWarning, Finding, Level
 from codemojex.net import tls
-from emq.display import format_age
+from emq.monitoring.display import format_age
 
 TIMEOUT_S = 5.0
 REQUEST_ERRORS = (aiohttp.ClientError, OSError, ValueError)

@@ -10,7 +10,7 @@ from codemojex.monitoring.findings import Finding, Level
 from codemojex.monitoring.roles import RoleState, RoleStatus
 from codemojex.store.predicates import is_waiting
 from codemojex.store.schema import guesses
-from emq.display import format_age
+from emq.monitoring.display import format_age
 
 _OVERDUE_AFTER = timedelta(minutes=1)
 _SAMPLE_SIZE = 100

@@ -9,8 +9,8 @@ from typing import Annotated
 import typer
 
 from ...connection.connector import Connector
-from ...display import describe_lane, format_ago, format_call, format_count, text
-from ...previews import Previews
+from ...monitoring.display import describe_lane, format_ago, format_call, format_count, text
+from ...monitoring.previews import Previews
 from ...queue.dead_letter_log import task_name
 from ...queue.search import DeadGroup, Search
 from ...queue.views import DeadLetter

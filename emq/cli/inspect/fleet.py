@@ -8,7 +8,7 @@ from typing import Annotated
 import typer
 
 from ...connection.connector import Connector
-from ...display import (
+from ...monitoring.display import (
     NO_RUNS,
     NO_WORKERS,
     format_ago,
@@ -18,8 +18,8 @@ from ...display import (
     worker_name,
     worker_state,
 )
-from ...queue.journal import TaskRow, WorkerRow, queues_with_workers
-from ...status import longest_running, ranked_tasks, ranked_workers
+from ...monitoring.journal import TaskRow, WorkerRow, queues_with_workers
+from ...monitoring.status import longest_running, ranked_tasks, ranked_workers
 from ..shell import DEFAULT_URL, Json, Url, echo, print_json, read_from, show
 
 _LONGEST_JOBS = 10

@@ -13,15 +13,15 @@ import typer
 
 from ...connection.connector import Connector
 from ...connection.resp import checked
-from ...display import describe_lane, format_age, format_ago, format_call, format_timestamp, text
 from ...errors import EmqError
 from ...ids import is_valid
 from ...keys import Keyspace
-from ...previews import JSON_LOG_BYTES, PAGE_LOG_BYTES, Previews
+from ...monitoring.display import describe_lane, format_age, format_ago, format_call, format_timestamp, text
+from ...monitoring.previews import JSON_LOG_BYTES, PAGE_LOG_BYTES, Previews
+from ...monitoring.status import Start, read_starts
 from ...queue.admin import LOG_LINE_LIMIT, Admin
 from ...queue.search import Search
 from ...queue.views import JobRow, State
-from ...status import Start, read_starts
 from ..shell import (
     DEFAULT_URL,
     Json,

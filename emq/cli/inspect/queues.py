@@ -15,12 +15,12 @@ from rich.live import Live
 from rich.table import Table
 
 from ...connection.connector import Connector
-from ...display import format_age, format_rate, lane_name
 from ...errors import ServerRefused
+from ...monitoring.diagnosis import Kind
+from ...monitoring.display import format_age, format_rate, lane_name
+from ...monitoring.status import Snapshot, Status, signs_of_no_worker, take_snapshot
 from ...queue.admin import Admin
-from ...queue.diagnosis import Kind
 from ...queue.lanes import Lanes
-from ...status import Snapshot, Status, signs_of_no_worker, take_snapshot
 from ..shell import (
     DEFAULT_URL,
     Json,

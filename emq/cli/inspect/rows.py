@@ -8,7 +8,7 @@ from typing import Annotated, TypeVar
 
 import typer
 
-from ...display import text
+from ...monitoring.display import text
 from ...queue.dead_letter_log import task_name
 from ...queue.repeats import Repeat
 from ...queue.views import DeadLetter, JobRow

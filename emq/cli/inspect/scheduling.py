@@ -9,7 +9,7 @@ from typing import Annotated
 import typer
 
 from ...connection.connector import Connector
-from ...display import (
+from ...monitoring.display import (
     describe_lane,
     format_call,
     format_due,
@@ -19,11 +19,11 @@ from ...display import (
     format_timestamp,
     text,
 )
-from ...previews import Previews
+from ...monitoring.journal import read_last_runs
+from ...monitoring.previews import Previews
 from ...queue.admin import Admin
 from ...queue.dead_letter_log import task_name
 from ...queue.declarations import tasks_of_lanes
-from ...queue.journal import read_last_runs
 from ...queue.repeats import Repeat
 from ...queue.views import LaneRow
 from ..operate import cancel_repeat, run_repeat

@@ -9,8 +9,8 @@ from collections.abc import Callable, Coroutine, Sequence
 from typing import Any, TypeAlias
 
 from ...errors import EmqError
+from ...monitoring.metrics import Metric, of_queue, of_worker
 from ...queue.jobs import Queue
-from ...queue.metrics import Metric, of_queue, of_worker
 from ...support.background import start_task
 from ...worker.running.health import Stuck
 from ...worker.worker import Worker

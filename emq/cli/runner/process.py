@@ -16,8 +16,8 @@ from ...connection.connector import connect
 from ...connection.direct import one_line_per_producer
 from ...connection.urls import parse_url
 from ...errors import EmqError
+from ...monitoring.metrics import Metric
 from ...queue.jobs import Queue
-from ...queue.metrics import Metric
 from ...results import described
 from ...support.background import start_task
 from ...support.output import print_promptly
@@ -234,7 +234,7 @@ async def _metrics_server(
         yield
         return
     try:
-        from ...prometheus import serving
+        from ...monitoring.prometheus import serving
     except ModuleNotFoundError as error:
         raise EmqError("--metrics needs prometheus-client: pip install prometheus-client") from error
     async with serving(address[1], read_metrics, host=address[0]) as port:

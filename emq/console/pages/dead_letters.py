@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from urllib.parse import quote
 
-from ...display import describe_lane, format_count, text
+from ...monitoring.display import describe_lane, format_count, text
 from ...queue.dead_letter_log import task_name
 from ...queue.search import DeadGroup, Selection
 from ...queue.settling import ERROR_LENGTH

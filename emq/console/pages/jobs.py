@@ -5,15 +5,15 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 
-from ...display import describe_lane, text
 from ...ids import parse
-from ...previews import Excerpt
+from ...monitoring.display import describe_lane, text
+from ...monitoring.previews import Excerpt
+from ...monitoring.status import Start
 from ...queue.dead_letter_log import task_name
 from ...queue.search import Selection
 from ...queue.settling import ERROR_LENGTH
 from ...queue.views import JobRow, State, history
 from ...results import Children
-from ...status import Start
 from ..markup import (
     Content,
     Html,

@@ -5,8 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 from urllib.parse import urlencode
 
-from ...display import describe_lane, format_count, format_run, format_timestamp, split_call, task_label, text
-from ...queue.journal import Run
+from ...monitoring.display import (
+    describe_lane,
+    format_count,
+    format_run,
+    format_timestamp,
+    split_call,
+    task_label,
+    text,
+)
+from ...monitoring.journal import Run
 from ...queue.search import Selection
 from ...queue.views import DeadLetter, Failure, JobRow, LaneRow
 from ..markup import (

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 
-from ...display import format_age, format_count, format_rate
-from ...queue.diagnosis import Kind
+from ...monitoring.diagnosis import Kind
+from ...monitoring.display import format_age, format_count, format_rate
+from ...monitoring.status import Notice, Snapshot, Status
 from ...queue.views import LaneRow
-from ...status import Notice, Snapshot, Status
 from ..history import History, rates, series
 from ..markup import (
     Html,

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from urllib.parse import quote
 
-from ...display import (
+from ...limits import REPEAT_CHARS
+from ...monitoring.display import (
     describe_lane,
     format_due,
     format_rate,
@@ -14,8 +15,7 @@ from ...display import (
     is_overdue,
     text,
 )
-from ...limits import REPEAT_CHARS
-from ...queue.journal import Run
+from ...monitoring.journal import Run
 from ...queue.repeats import Repeat
 from ...queue.views import LaneRow
 from ..markup import (

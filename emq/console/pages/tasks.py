@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Sequence
 from urllib.parse import urlencode
 
-from ...display import NO_RUNS, format_duration, task_label, text
-from ...queue.journal import HOUR_MS, TaskRow
+from ...monitoring.display import NO_RUNS, format_duration, task_label, text
+from ...monitoring.journal import HOUR_MS, TaskRow
 from ...queue.search import Selection
 from ..markup import Content, Html, Points, ago, chart, join, sparkline, table, tag
 from ..paging import Pager

@@ -13,8 +13,8 @@ from dataclasses import dataclass, field
 from operator import countOf
 from typing import TypeAlias
 
+from ...monitoring.journal import BOUNDS_S, FAILURES, NO_TASK, OTHER_TASKS
 from ...queue.dead_letter_log import task_name
-from ...queue.journal import BOUNDS_S, FAILURES, NO_TASK, OTHER_TASKS
 from ...results import DONE, Outcome
 from ...support.trace_context import ENVELOPE_PREFIX, TASK_PREFIX
 from ..handlers import Outcomes
@@ -41,7 +41,7 @@ _VARYING_END = re.compile(rb',"(?:trace":\{[^{}]*|secret":"\w*"\})\}\}$')
 
 @dataclass(slots=True)
 class TaskTally:
-    """One task's runs since the worker started. ``counts`` is laid out as `emq.queue.journal.FAILURES` describes."""
+    """One task's runs since the worker started. `emq.monitoring.journal.FAILURES` describes ``counts``."""
 
     counts: list[int] = field(default_factory=lambda: [0] * (FAILURES + 1))
     seconds: float = 0.0

@@ -19,8 +19,8 @@ from collections.abc import Awaitable, Callable, Iterator, Sequence
 from typing import Any, TypeAlias
 
 from ...errors import Closed, NotSent, ServerRefused, Uncertain, reason_of
+from ...monitoring.journal import Entry, write_heartbeat
 from ...queue.jobs import Queue
-from ...queue.journal import Entry, write_heartbeat
 from ...results import Refused
 from ..running.dispatcher import Dispatcher
 from ..running.tally import LastRun, TaskTally

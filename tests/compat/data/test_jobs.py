@@ -11,7 +11,7 @@ import redis
 
 import emq
 from emq.errors import Cancelled, WrongState
-from emq.queue import journal
+from emq.monitoring import journal
 from emq.queue.repeat_copies import RepeatCopies
 from tests.compat.data import queue_dump
 from tests.compat.data.recorders.jobs import (

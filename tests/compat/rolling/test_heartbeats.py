@@ -9,9 +9,9 @@ import subprocess
 import sys
 
 import emq
-from emq.queue.diagnosis import diagnose
-from emq.queue.journal import read_workers
-from emq.queue.metrics import fleet_metrics
+from emq.monitoring.diagnosis import diagnose
+from emq.monitoring.journal import read_workers
+from emq.monitoring.metrics import fleet_metrics
 from tests.support import releases
 from tests.support.waiting import until
 

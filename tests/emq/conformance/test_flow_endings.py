@@ -11,10 +11,10 @@ import pytest
 import emq
 from emq.errors import Cancelled
 from emq.keys import Keyspace
+from emq.monitoring.status import state_notices, take_snapshot
 from emq.queue.flows import OnDeath
 from emq.queue.views import State
 from emq.scripts import script
-from emq.status import state_notices, take_snapshot
 from tests.emq.conformance.steps import claimed, die
 from tests.emq.flows import job, process_all
 from tests.emq.lanes.consistency import METRICS, A, find_inconsistencies, keys_of

@@ -10,10 +10,9 @@ import pytest
 
 import emq
 from emq.keys import Keyspace
-from emq.queue import diagnosis
-from emq.queue.declarations import Declarations, Schedule
-from emq.queue.diagnosis import RECENT_MS, diagnose
-from emq.queue.journal import (
+from emq.monitoring import diagnosis
+from emq.monitoring.diagnosis import RECENT_MS, diagnose
+from emq.monitoring.journal import (
     HOUR_MS,
     queues_with_workers,
     read_last_runs,
@@ -21,7 +20,8 @@ from emq.queue.journal import (
     read_workers,
     write_heartbeat,
 )
-from emq.queue.metrics import fleet_metrics
+from emq.monitoring.metrics import fleet_metrics
+from emq.queue.declarations import Declarations, Schedule
 from tests.emq.journals import add_last_run, add_runs, add_worker, runs_of, state_of
 
 DAY = timedelta(days=1)

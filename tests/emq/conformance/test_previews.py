@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import emq
 from emq.keys import Keyspace
-from emq.previews import LINE_BYTES, PREVIEW_BYTES, Previews
+from emq.monitoring.previews import LINE_BYTES, PREVIEW_BYTES, Previews
 from tests.emq.core.makers import Maker
 
 

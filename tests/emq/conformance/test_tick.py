@@ -8,7 +8,7 @@ import pytest
 
 import emq
 from emq.keys import Keyspace
-from emq.queue.journal import read_tasks
+from emq.monitoring.journal import read_tasks
 from emq.queue.tick import Needs, read_needs
 from emq.worker.claiming import waiting
 from tests.emq.runtime.conftest import enqueued, expire_lease, until_idle

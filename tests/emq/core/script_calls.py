@@ -15,11 +15,12 @@ import hiredis
 import emq
 from emq.keys import Keyspace
 from emq.keys import slot as slot_of
+from emq.monitoring import journal
+from emq.monitoring.previews import Previews
 from emq.nodes import NodeKeeper
 from emq.outbox.receipts import Receipts
 from emq.outbox.rows import Row
-from emq.previews import Previews
-from emq.queue import journal, tick
+from emq.queue import tick
 from emq.queue.admin import Admin
 from emq.queue.lane_sweep import LaneSweep
 from emq.queue.repeats import Repeats

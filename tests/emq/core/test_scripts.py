@@ -10,10 +10,11 @@ import pytest
 
 import emq
 from emq.keys import NODE_KEYS, Keyspace
+from emq.monitoring import journal
+from emq.monitoring.previews import Previews
 from emq.nodes import FIRST_REQUEST_CANDIDATES, NodeKeeper
 from emq.outbox.receipts import Receipts
-from emq.previews import Previews
-from emq.queue import journal, tick
+from emq.queue import tick
 from emq.queue.admin import Admin
 from emq.queue.dead_letters import DeadLetters
 from emq.queue.flows import Flows

@@ -7,8 +7,8 @@ import re
 from collections.abc import Sequence
 
 import emq
-from emq.queue import metrics
-from emq.queue.metrics import Metric
+from emq.monitoring import metrics
+from emq.monitoring.metrics import Metric
 from emq.worker.options import WorkerStats
 from tests.emq.runtime.conftest import enqueued, steal
 from tests.support.steps import age_on_server, extend_now

@@ -10,9 +10,10 @@ import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
 import emq
-from emq import metrics, prometheus
+from emq import metrics
 from emq.errors import MalformedArgument
-from emq.queue.metrics import Metric
+from emq.monitoring import prometheus
+from emq.monitoring.metrics import Metric
 from emq.worker.options import WorkerStats
 
 

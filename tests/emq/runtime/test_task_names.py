@@ -8,7 +8,7 @@ import json
 import pytest
 
 import emq
-from emq.queue.journal import NO_TASK, read_tasks, read_workers
+from emq.monitoring.journal import NO_TASK, read_tasks, read_workers
 from emq.worker.upkeep import heartbeat
 from tests.support.log_events import records
 from tests.support.waiting import running, until

@@ -15,10 +15,10 @@ from sqlalchemy import MetaData, create_engine
 
 import emq
 from emq.keys import Keyspace
+from emq.monitoring.diagnosis import diagnose
+from emq.monitoring.journal import OTHER_TASKS, read_last_runs, read_tasks, read_workers, write_heartbeat
+from emq.monitoring.metrics import of_worker
 from emq.queue.declarations import Declarations
-from emq.queue.diagnosis import diagnose
-from emq.queue.journal import OTHER_TASKS, read_last_runs, read_tasks, read_workers, write_heartbeat
-from emq.queue.metrics import of_worker
 from emq.worker.running import tally
 from emq.worker.upkeep import heartbeat
 from tests.emq.journals import add_runs, runs_of, state_of

@@ -10,7 +10,7 @@ import pytest
 import emq
 from emq.app import handles
 from emq.console.pages.parts import preview
-from emq.queue.metrics import of_worker
+from emq.monitoring.metrics import of_worker
 from tests.support.log_events import records
 
 pytestmark = pytest.mark.slow

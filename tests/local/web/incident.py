@@ -8,7 +8,7 @@ import random
 
 import emq
 from emq.keys import Keyspace
-from emq.queue.journal import HOUR_MS
+from emq.monitoring.journal import HOUR_MS
 from tests.emq.control.console import call, fail
 from tests.emq.journals import add_last_run, add_runs, add_worker, runs_of
 

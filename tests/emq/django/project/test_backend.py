@@ -24,7 +24,7 @@ from emq.django import EmqBackend, options, report_progress
 from emq.django.handler import project_handler
 from emq.django.schedules import schedules_of
 from emq.errors import Died, MalformedArgument
-from emq.queue.journal import read_last_runs, read_tasks
+from emq.monitoring.journal import read_last_runs, read_tasks
 from emq.worker.integrations.django_connections import fresh_connections
 
 

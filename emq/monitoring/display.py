@@ -6,16 +6,16 @@ import re
 import time
 from datetime import UTC, datetime
 
-from .ids import group_number, is_valid
-from .queue.dead_letter_log import task_name
-from .queue.declarations import TASK_LANES
-from .queue.diagnosis import OVERDUE_AFTER_MS
-from .queue.journal import Run, WorkerRow
-from .queue.priorities import APP_RANKS, DJANGO_RANKS, MAX_PRIORITY
-from .queue.repeats import Repeat
-from .queue.search import NO_TASK
-from .queue.views import Rate
-from .support.escaping import printable as printable
+from ..ids import group_number, is_valid
+from ..queue.dead_letter_log import task_name
+from ..queue.declarations import TASK_LANES
+from ..queue.priorities import APP_RANKS, DJANGO_RANKS, MAX_PRIORITY
+from ..queue.repeats import Repeat
+from ..queue.search import NO_TASK
+from ..queue.views import Rate
+from ..support.escaping import printable as printable
+from .diagnosis import OVERDUE_AFTER_MS
+from .journal import Run, WorkerRow
 
 
 def format_count(count: int, noun: str) -> str:

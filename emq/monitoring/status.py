@@ -9,13 +9,13 @@ from dataclasses import dataclass
 from itertools import groupby
 from typing import NamedTuple
 
+from ..errors import EmqError, ServerRefused
+from ..queue.jobs import Queue
+from ..queue.views import Ages, Rate
+from ..results import Counts
+from .diagnosis import UNCLAIMED_AFTER_MS, Kind, Problem, diagnose
 from .display import format_age, format_ago, format_count, task_label, text, worker_name, worker_state
-from .errors import EmqError, ServerRefused
-from .queue.diagnosis import UNCLAIMED_AFTER_MS, Kind, Problem, diagnose
-from .queue.jobs import Queue
-from .queue.journal import RunningJob, TaskRow, WorkerRow, read_tasks, read_workers
-from .queue.views import Ages, Rate
-from .results import Counts
+from .journal import RunningJob, TaskRow, WorkerRow, read_tasks, read_workers
 
 _STUCK_PARENT_MS = 3_600_000
 _NOTICES_PER_KIND = 3

@@ -9,9 +9,9 @@ from enum import StrEnum
 
 from ..connection.resp import checked
 from ..keys import Keyspace
-from .admin import parse_scores
-from .declarations import DECLARATION_TTL_S
-from .jobs import Queue
+from ..queue.admin import parse_scores
+from ..queue.declarations import DECLARATION_TTL_S
+from ..queue.jobs import Queue
 from .journal import SILENT_AFTER_MS, TaskRow, WorkerRow, read_last_runs, read_tasks, read_workers
 
 OVERDUE_AFTER_MS = 60_000

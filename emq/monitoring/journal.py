@@ -21,9 +21,9 @@ from ..connection.connector import Connector
 from ..connection.native import scan
 from ..connection.resp import ServerError, checked, pairs
 from ..keys import Keyspace, queue_name_from_key
+from ..queue.admin import parse_scores
+from ..queue.jobs import Queue
 from ..scripts import script
-from .admin import parse_scores
-from .jobs import Queue
 
 HOUR_MS = 3_600_000
 

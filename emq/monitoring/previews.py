@@ -10,15 +10,15 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal, Self
 
-from .connection.resp import Reply, Word, checked, is_error
-from .keys import Keyspace
-from .limits import KIB, MIB, original_size, truncate_bytes
-from .queue.flows import CHILD_OUTCOMES, read_children
-from .queue.jobs import Queue
-from .queue.repeats import REPEAT_FIELDS, Repeat, read_repeat
-from .queue.views import DEAD_FIELDS, JOB_ROW_FIELDS, DeadLetter, JobRow, dead_letter, job_row
-from .results import Children
-from .scripts import script
+from ..connection.resp import Reply, Word, checked, is_error
+from ..keys import Keyspace
+from ..limits import KIB, MIB, original_size, truncate_bytes
+from ..queue.flows import CHILD_OUTCOMES, read_children
+from ..queue.jobs import Queue
+from ..queue.repeats import REPEAT_FIELDS, Repeat, read_repeat
+from ..queue.views import DEAD_FIELDS, JOB_ROW_FIELDS, DeadLetter, JobRow, dead_letter, job_row
+from ..results import Children
+from ..scripts import script
 
 PREVIEW_BYTES = 64 * KIB
 """The maximum number of bytes that are read from a stored value."""
