@@ -20,7 +20,7 @@ from .console import console
 from .inspect import dead_letters, fleet, jobs, queues, scheduling
 from .repair import repair
 from .server import server
-from .shell import UsageError, echo
+from .shell import UsageError, echo, running_as
 from .work import work
 
 app: typer.Typer = typer.Typer(
@@ -56,12 +56,14 @@ def _show_version(requested: bool) -> None:
 
 @app.callback()
 def emq(
+    context: typer.Context,
     version: Annotated[
         bool,
         typer.Option("--version", callback=_show_version, is_eager=True, help="Show the version and exit."),
     ] = False,
 ) -> None:
     """Run, inspect and manage job queues on Valkey or Redis."""
+    context.with_resource(running_as(context.command_path))
 
 
 @cache  # building a command inspects every signature, so do it once per process

@@ -12,6 +12,7 @@ import logging
 import sys
 import time
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from contextvars import ContextVar
 from typing import Annotated, TypeVar, cast
 
 import typer
@@ -32,6 +33,7 @@ from .log_stream import SharedStreamHandler
 T = TypeVar("T")
 
 _UNWRAPPED_CHARS = 14
+_program: ContextVar[str] = ContextVar("program", default="emq")
 
 UsageError: type[typer.BadParameter] = cast("type[typer.BadParameter]", typer.BadParameter.__base__)
 """The error for any invalid command line. Typer does not export it, and took it from Click before version 0.26."""
@@ -39,6 +41,21 @@ UsageError: type[typer.BadParameter] = cast("type[typer.BadParameter]", typer.Ba
 Queue = Annotated[str, typer.Argument(help="Queue name.", show_default=False)]
 Url = Annotated[str, typer.Option("--url", envvar="REDIS_URL", help="URL of the queue server.")]
 Json = Annotated[bool, typer.Option("--json", help="Print one JSON object per line.")]
+
+
+def program() -> str:
+    """Return the words that run these commands, for use in advice: ``emq``, or those of a program that embeds them."""
+    return _program.get()
+
+
+@contextlib.contextmanager
+def running_as(name: str) -> Iterator[None]:
+    """Make :func:`program` return ``name`` within the block."""
+    token = _program.set(name)
+    try:
+        yield
+    finally:
+        _program.reset(token)
 
 
 def parse_lane(value: str) -> str:
