@@ -56,6 +56,7 @@ if TYPE_CHECKING:
 KEEPER_STOP_TIMEOUT_S = 0.5
 RELEASE_TIMEOUT_S = 1.0
 """How long a stopping worker waits for the server to confirm its last releases."""
+_LONG_RATE_WAIT_S = 5.0
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -175,6 +176,7 @@ class Worker:
         self._has_claimed = asyncio.Event()
         self._first_sources: Iterator[Literal["lanes", "pending"]] = itertools.cycle(("lanes", "pending"))
         self._rate_limit_wait_s: float | None = None  # seconds until a rate limit allows the next claim
+        self._rate_wait_logged_at_count = -1
         self._helper_error: BaseException | None = None
         self._grace_timeout: asyncio.Timeout | None = None
         self._grace_s = math.inf
@@ -381,6 +383,8 @@ class Worker:
             elif await self._claim(capacity) or (was_woken and await self._promote_due_work()):
                 was_woken = False
             elif self._rate_limit_wait_s is not None:
+                if until_empty:
+                    self._log_rate_wait(self._rate_limit_wait_s)
                 if was_woken:  # the wake token came from a rate-limited job, and more may follow
                     await self._retries.pause(min(self._rate_limit_wait_s, SHORT_WAIT_S))
                 was_woken = await self._wait_for_work(self._rate_limit_wait_s)
@@ -392,6 +396,17 @@ class Worker:
                 await self._wait_for_settlement()
             else:
                 was_woken = await self._wait_for_work()
+
+    def _log_rate_wait(self, wait_s: float) -> None:
+        """Say why the worker has not exited, once between two claimed jobs."""
+        if wait_s >= _LONG_RATE_WAIT_S and self._rate_wait_logged_at_count != self._claimed_count:
+            self._rate_wait_logged_at_count = self._claimed_count
+            log.info(
+                "waiting %d s for a rate limit, because queue %s is not empty yet",
+                math.ceil(wait_s),
+                self._queue.name,
+                extra={"event_key": "emq.worker.waiting_for_rate"},
+            )
 
     async def _only_stuck_handlers_remain(self) -> bool:
         """Return whether the worker is stuck, is running no other job and cannot claim one."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import logging
+
 import pytest
 
 import emq
@@ -9,6 +11,7 @@ from emq.errors import MalformedArgument, ServerRefused
 from emq.queue.admin import Admin
 from tests.emq.core.makers import Maker, ids, pairs
 from tests.emq.lanes.consistency import A, B, fill, keys_of
+from tests.support.log_events import records
 
 HOUR_MS = 3_600_000
 
@@ -115,6 +118,41 @@ async def test_worker_processes_rate_limited_jobs_without_busy_polling(
 
     assert len(set(done)) == len(done) == 12
     assert claim_calls < 30
+
+
+@pytest.mark.parametrize(
+    ("until_empty", "per_ms", "lines"), [(True, HOUR_MS, 2), (True, 4_000, 0), (False, HOUR_MS, 0)]
+)
+async def test_a_run_until_empty_logs_each_long_wait_for_a_rate_once(
+    make: Maker,
+    admin: Admin,
+    caplog: pytest.LogCaptureFixture,
+    monkeypatch: pytest.MonkeyPatch,
+    until_empty: bool,
+    per_ms: int,
+    lines: int,
+) -> None:
+    caplog.set_level(logging.INFO, "emq.worker")
+    await make.jobs.enqueue_many(pairs(9))
+    await admin.rate(1, per_ms=per_ms)
+    waits = 0
+
+    async def work(job: emq.HeldJob) -> None: ...
+
+    async def wake_at_once(max_s: float | None = None) -> bool:
+        nonlocal waits
+        waits += 1
+        if waits == 3:
+            await admin.rate(1, per_ms=per_ms)  # starts a new count, so one more job runs
+        elif waits == 6:
+            worker.stop()
+        return False
+
+    worker = emq.Worker(make.jobs, work)
+    monkeypatch.setattr(worker, "_wait_for_work", wake_at_once)
+    await worker.run(until_empty=until_empty)
+
+    assert len(records(caplog, "emq.worker.waiting_for_rate")) == lines
 
 
 async def test_invalid_rates_are_refused(admin: Admin, lanes: emq.Lanes) -> None:
