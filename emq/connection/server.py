@@ -22,6 +22,7 @@ from redis.asyncio.sentinel import MasterNotFoundError, Sentinel, SentinelConnec
 from redis.backoff import NoBackoff
 
 from ..errors import HandshakeRefused, NotSent, Unreachable
+from ..support.authorities import needs_certifi
 from .handshake import check_version
 from .redis_py import Parser, connection_options
 from .resp import Reply
@@ -190,6 +191,8 @@ class Server:
                 advice += ", or may require TLS, which a rediss:// URL selects"
         elif any(isinstance(cause, ssl.SSLCertVerificationError) for cause in _causes(error)):
             advice = "Check the host's name, or add ?ssl_ca_certs=FILE to the URL to trust the certificate's issuer"
+            if needs_certifi():
+                advice += ". This Python has no certificate authorities; for a public issuer, install certifi"
         return Unreachable(
             f"cannot connect to the queue server at {self.address}: {reason}. {advice}. Nothing was sent."
         )

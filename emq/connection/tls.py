@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import os
 import ssl
@@ -10,6 +11,7 @@ from typing import Any
 
 from redis.asyncio.connection import ConnectionPool, SSLConnection
 
+from ..support.authorities import needs_certifi
 from .stream import remember_tls_buffers
 
 FILE_OPTIONS = ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile")
@@ -48,6 +50,11 @@ class _SharedContext:
 
 @functools.lru_cache(maxsize=8)
 def _load(_file_versions: object, **options: Any) -> ssl.SSLContext:
+    if not options.get("ssl_ca_certs") and needs_certifi():
+        with contextlib.suppress(ImportError):  # emq does not depend on certifi
+            import certifi
+
+            options["ssl_ca_certs"] = certifi.where()
     context = SSLConnection(**options).ssl_context.get()
     remember_tls_buffers(context)
     return context

@@ -5,9 +5,11 @@ from __future__ import annotations
 import asyncio
 import shutil
 import ssl
+import sys
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
+from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
@@ -65,6 +67,49 @@ async def test_untrusted_certificate_is_refused_unless_verification_is_off(
 
     async with await emq.connect(f"{url}?ssl_cert_reqs=none") as conn:
         assert await conn.command("ECHO", "x") == b"x"
+
+
+@pytest.fixture
+def only_certifi_trusts(tls: tuple[str, Path], tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
+    """Return the server's URL. The system's authorities are an empty file and folder in ``tmp_path``."""
+    url, certificate = tls
+    (tmp_path / "system.pem").touch()
+    paths = ssl.get_default_verify_paths()._replace(cafile=str(tmp_path / "system.pem"), capath=str(tmp_path))
+    monkeypatch.setattr(ssl, "get_default_verify_paths", lambda: paths)
+    monkeypatch.setitem(sys.modules, "certifi", SimpleNamespace(where=lambda: str(certificate)))
+    monkeypatch.delenv("SSL_CERT_FILE", raising=False)
+    monkeypatch.delenv("SSL_CERT_DIR", raising=False)
+    return url
+
+
+async def test_certifi_is_trusted_if_python_has_no_authorities(only_certifi_trusts: str) -> None:
+    async with await emq.connect(only_certifi_trusts) as conn:
+        assert await conn.command("PING") == b"PONG"
+
+
+@pytest.mark.parametrize("source", ["system.pem", "5ad8a5d6.0", "SSL_CERT_FILE", "SSL_CERT_DIR", "URL"])
+async def test_certifi_is_not_trusted_beside_other_authorities(
+    only_certifi_trusts: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, source: str
+) -> None:
+    url = only_certifi_trusts
+    if source == "URL":
+        url += f"?ssl_ca_certs={make_certificate(tmp_path)[0]}"
+    elif source.startswith("SSL_"):
+        monkeypatch.setenv(source, str(tmp_path / "private"))
+    else:
+        (tmp_path / source).write_text("an authority")
+
+    with pytest.raises(Unreachable, match="certificate verify failed"):
+        await emq.connect(url)
+
+
+async def test_error_advises_certifi_if_python_has_no_authorities_and_lacks_it(
+    only_certifi_trusts: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setitem(sys.modules, "certifi", None)
+
+    with pytest.raises(Unreachable, match=r"certificate verify failed.*install certifi"):
+        await emq.connect(only_certifi_trusts)
 
 
 async def test_plain_connection_to_a_tls_port_raises_not_sent(tls: tuple[str, Path]) -> None:
