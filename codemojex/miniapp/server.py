@@ -154,8 +154,10 @@ class MiniAppServer:
         in_flight = self._reads if is_read else self._writes
         try:
             launch = self._authenticator.authenticate(request.headers.get("Authorization"))
-            route, params = self._router.resolve(request.method, path)
-            self.services.runner.screen(launch.person.id)
+            try:
+                route, params = self._router.resolve(request.method, path)
+            finally:  # a request without a route counts too, and a refusal replaces its error
+                self.services.runner.screen(launch.person.id)
             content = await read_json(request, self._budget)
             if content and not route.takes_body:
                 parse_body(content, Body)

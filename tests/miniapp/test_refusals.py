@@ -341,3 +341,17 @@ async def test_malformed_requests_count_against_a_limit_that_is_checked_before_t
     assert set(statuses[:100]) == {415}
     assert statuses[-1] == await status_without_a_body(api, ada) == 429
     assert (await api.request(bob, "POST", "api/games")).status == 200
+
+
+@pytest.mark.game(acts_per_second=0.001, guesses_per_second=0.001)
+@pytest.mark.parametrize(
+    ("method", "path", "status"), [("GET", "api/nothing", 404), ("PUT", "api/games", 405)]
+)
+async def test_requests_without_a_route_count_against_the_same_limit(game, api, method, path, status):
+    ada = await game.person("Ada")
+
+    statuses = [(await api.request(ada, method, path)).status for _ in range(200)]
+
+    assert set(statuses[:100]) == {status}
+    assert statuses[-1] == (await api.request(ada, "POST", "api/games")).status == 429
+    assert api.server.stats.responses["POST api/games", 429] == 1
