@@ -10,7 +10,7 @@ import pytest
 import emq
 from emq.connection.native import is_missing
 from emq.connection.resp import ServerError
-from emq.errors import NoNative
+from emq.errors import MalformedArgument, NoNative
 from emq.keys import Keyspace
 from tests.emq.conformance.steps import TABLE
 from tests.emq.core.makers import Maker, exercise_job_methods, ids
@@ -231,6 +231,20 @@ async def test_user_denied_command_info_uses_scripts(shared: ServerProcess, raw:
 )
 def test_is_missing_recognizes_unavailable_command_errors(code: str, message: str, missing: bool) -> None:
     assert is_missing("EMQ.EXTENDS", ServerError.read(f"{code} {message}")) is missing
+
+
+async def test_an_invalid_lease_is_not_taken_for_a_missing_module(conn: emq.Connector, queue: str) -> None:
+    jobs, claim, longest_ms = emq.Jobs(conn, queue), await Maker(conn, queue).active(), 10**15 - 1
+
+    for lease_ms in (0, longest_ms + 1):  # the module would reply EMQARG
+        with pytest.raises(MalformedArgument):
+            await jobs.extend_lock(claim.id, claim.token, lease_ms)
+        with pytest.raises(MalformedArgument):
+            await jobs.extend_locks([claim], lease_ms)
+    await jobs.extend_lock(claim.id, claim.token, longest_ms)
+
+    assert await jobs.extend_locks([claim] * 1_001, longest_ms) == []  # two calls, which send a clock
+    assert conn.executor == ("scripts" if conn.wire == 4 else "native")
 
 
 def test_native_error_keeps_its_code() -> None:
