@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Sequence
+
 _RUN_REPAIR_ADVICE = "Run `codemojex repair --apply`, or let a running bot or worker repair it."
 _MANUAL_EDIT_ADVICE = "Rows may have been edited by hand. If not, report a bug."
 _REPORT_BUG_ADVICE = "Report a bug."
@@ -21,14 +24,14 @@ _CHECKS_BY_FIX = {
     "Check that a worker is running and that the queue is not paused.": (
         "not_scored_in_time", "unscored_in_a_closed_game", "lease_not_returned", "due_job_not_moved",
     ),
-    "Run `codemojex queue lanes cm` to find a limited or broken lane. Check whether `WORKER_LEASE_MS` is too high.": (
+    "Run `codemojex queue lanes QUEUE` to find a limited or broken lane. Check if `WORKER_LEASE_MS` is too high.": (
         "passed_over",
     ),
     _RUN_REPAIR_ADVICE: (
         "lost_by_the_queue", "astray_in_the_queue", "not_settled_in_time", "day_not_closed_in_time",
         "scored_without_a_notice", "sent_but_not_told", "waits_for_nobody",
     ),
-    "Fix the error shown by `codemojex queue dead cm`. The sweep then requeues the job.": ("set_aside_unscored",),
+    "Fix the error shown by `codemojex queue dead QUEUE`. The sweep then requeues the job.": ("set_aside_unscored",),
     "Two deployments share a queue name, or a backup was restored. The sweep removes the job.": (
         "job_without_a_guess",
     ),
@@ -56,3 +59,12 @@ _CHECKS_BY_FIX = {
 }  # fmt: skip
 
 FIXES = {check: fix for fix, checks in _CHECKS_BY_FIX.items() for check in checks}
+
+
+def fix_for(check: str, shards: Sequence[str]) -> str:
+    """Return the fix for a violation, or "". A command that takes a QUEUE is repeated for each guess queue."""
+    return re.sub(
+        r"`([a-z ]+)QUEUE`",
+        lambda command: " or ".join(f"`{command[1]}{shard}`" for shard in shards),
+        FIXES.get(check, ""),
+    )

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 import typer
 
 from codemojex.cli import echo
-from codemojex.cli.audit_fixes import FIXES
+from codemojex.cli.audit_fixes import fix_for
 from codemojex.cli.common import Json, load_admin_settings, load_settings
 from codemojex.concurrency import runtime
 
@@ -109,9 +109,10 @@ def audit(
             now = (await SharedClock.of(store))()
             return await audit_all(store, settings, now, everything=everything)
 
+    from codemojex.scoring.guess_lanes import shard_names
     from emq.cli.shell import print_json
 
-    report = runtime.run(audit_database)
+    report, shards = runtime.run(audit_database), shard_names(settings.guess_queue, settings.guess_shards)
     if as_json:
         print_json(report.as_dict())
     else:
@@ -126,7 +127,7 @@ def audit(
                 f"BROKEN {violation.name}: {violation.count} (for example {', '.join(map(str, violation.samples))})"
             )
             echo(f"       Rule: {violation.promise}")
-            if fix := FIXES.get(violation.name):
+            if fix := fix_for(violation.name, shards):
                 echo(f"       Fix: {fix}")
         if report.unasked:
             echo(f"The queue was not checked: {report.unasked}")

@@ -92,7 +92,7 @@ def _warn_about_default_database(settings: Settings) -> None:
     if not is_configured and settings_file() is None:
         warn_once(
             f"no settings file in {Path.cwd()}, so the default database {settings.store_url} is used. "
-            "To choose another, run `codemojex --env-file FILE ...`."
+            "To choose another, run `codemojex --env-file FILE COMMAND`."
         )
 
 

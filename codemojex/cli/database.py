@@ -184,7 +184,7 @@ def backup(
     if result.format == "sqlite" and not source.startswith("sqlite"):
         lines.append(
             "pg_dump is unsafe through a connection pooler, so this backup is a SQLite file. "
-            "`codemojex restore` loads it into PostgreSQL."
+            "`codemojex restore FILE` loads it into PostgreSQL."
         )
     _print_result(settings, as_json, lines, {"file": file.absolute(), **asdict(result)})
 

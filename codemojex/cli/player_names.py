@@ -34,9 +34,9 @@ def find_one(name: str) -> FoundPlayer:
     matches = read(lambda tx, _: find_players(tx, name, 2)) if name.strip() else []
     candidates = [player for player in matches if player.is_named(name)] or matches
     if not candidates:
-        raise NoSinglePlayer(f"No player matches {name!r}; search with `codemojex player find`.")
+        raise NoSinglePlayer(f"No player matches {name!r}; search with `codemojex player find NAME`.")
     if len(candidates) > 1:
-        raise NoSinglePlayer(f"Several players match {name!r}; use an ID from `codemojex player find`.")
+        raise NoSinglePlayer(f"Several players match {name!r}; use an ID from `codemojex player find NAME`.")
     return candidates[0]
 
 

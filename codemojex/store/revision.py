@@ -113,7 +113,7 @@ async def check(store: Store) -> None:
     if is_missing(store.url):
         raise SchemaMissing(
             f"The database at {store.name} does not exist yet. To use another, set DATABASE_URL or run "
-            f"`codemojex --env-file FILE ...`. {_CREATE_OR_RESTORE_ADVICE}."
+            f"`codemojex --env-file FILE COMMAND`. {_CREATE_OR_RESTORE_ADVICE}."
         )
     stamp, head_revision = await store.read(version_table.read), head()
     if stamp is None:

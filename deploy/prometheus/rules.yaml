@@ -114,7 +114,7 @@ groups:
           severity: page
         annotations:
           summary: Guesses arrive, but none are scored
-          description: "Check `codemojex queue stats cm` for a paused queue, then the workers' logs."
+          description: "Check `codemojex queue queues` for a paused queue, then the workers' logs."
       - alert: PlayersWait
         expr: max(codemojex_oldest_untold_notice_seconds) > 300
         for: 2m
@@ -138,7 +138,7 @@ groups:
           severity: ticket
         annotations:
           summary: A guess has been unscored for a minute
-          description: "Check `codemojex player paused` and `codemojex queue stats cm`. If nothing is paused and the sweep is running, add workers."
+          description: "Check `codemojex player paused` and `codemojex queue queues`. If nothing is paused and the sweep is running, add workers."
       - alert: VersionsDiffer
         expr: count(count by (version) (codemojex_build_info)) > 1
         for: 1h
@@ -186,7 +186,7 @@ groups:
           severity: ticket
         annotations:
           summary: A queue has dead-letter jobs
-          description: "Run `codemojex queue dead {{ $labels.queue }}` to see the errors, then run `codemojex queue requeue` or `codemojex queue remove`."
+          description: "Run `codemojex queue dead {{ $labels.queue }}` to see the errors, then `codemojex queue requeue {{ $labels.queue }} ID` or `codemojex queue remove {{ $labels.queue }} ID`."
       - alert: StrangeJobs
         expr: sum(increase(codemojex_guesses_scored_total{outcome="missing"}[15m])) > 0
         for: 0m

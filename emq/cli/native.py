@@ -25,7 +25,7 @@ from ..connection.native import has_native_commands
 from ..connection.resp import ServerError
 from ..errors import NoNative
 from ..scripts import NATIVE_COMMANDS
-from .shell import DEFAULT_URL, Json, echo, print_json
+from .shell import DEFAULT_URL, Json, echo, print_json, program
 
 COMPILER_FLAGS = (
     "-std=c99", "-O2", "-shared", "-fPIC", "-fvisibility=hidden",
@@ -37,7 +37,7 @@ COMPILERS = ("cc", "gcc", "clang")
 LOAD_INSTRUCTIONS = """\
 To load the module at startup, add this line to the server's configuration:
     loadmodule {path}
-To load it into a running server with `emq native load URL`, the server must have started with:
+To load it into a running server with `{program} native load URL`, the server must have started with:
     enable-module-command local     (or yes)
 The file must be on the server's machine, readable by the server's user and executable (0755).\
 """
@@ -196,7 +196,7 @@ def build(as_json: Json = False) -> None:
     """Build the native module in your cache directory and show how to load it."""
     path = build_module(rebuild=True)
     if not as_json:
-        echo(LOAD_INSTRUCTIONS.format(path=path))
+        echo(LOAD_INSTRUCTIONS.format(path=path, program=program()))
     _print_path(path, as_json)
 
 

@@ -36,6 +36,7 @@ from .shell import (
     on,
     parse_lane,
     print_result,
+    program,
     show_progress,
 )
 
@@ -81,7 +82,8 @@ def requeue(
         if not as_json:
             echo(f"Requeued {format_count(examined_count - len(failures), 'dead letter')} in {queue}.")
         if task and not examined_count:
-            echo(f"emq: no dead letter has the task {task.task}; see emq dead {queue} --counts", err=True)
+            advice = f"see {program()} dead {queue} --counts"
+            echo(f"emq: no dead letter has the task {task.task}; {advice}", err=True)
         await _report_dead_children(conn, queue, parents)
         return failures
 
@@ -131,7 +133,7 @@ def cancel_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
     if not existed:
         if as_json:
             print_result(as_json, "", target, "gone", name=name)
-        raise Gone(f"{queue} has no repeat named {name!r}; emq repeats {queue} lists them")
+        raise Gone(f"{queue} has no repeat named {name!r}; `{program()} repeats {queue}` lists them")
     note = " A running worker that declares it will register it again." if is_declared else ""
     print_result(as_json, f"Cancelled the repeat {name} in {queue}.{note}", target, "cancelled", name=name)
 
@@ -150,7 +152,7 @@ def run_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
     try:
         id, message = on(url, run)
     except Gone as error:
-        outcome, message = "gone", f"{error}; emq repeats {queue} lists them"
+        outcome, message = "gone", f"{error}; `{program()} repeats {queue}` lists them"
     else:
         if id is not None:
             print_result(as_json, message, target, "enqueued", id=id)
@@ -272,7 +274,7 @@ async def _warn_if_declared(conn: Connector, queue: str, lane: str, setting: str
         echo(
             f"emq: warning: workers declare the {setting} of {describe_lane(lane, task)}, and will restore it within "
             f"seconds. Change it in the task's code, or stop the task until you resume it: "
-            f"emq pause {queue} --lane {lane_name(lane)}",
+            f"{program()} pause {queue} --lane {lane_name(lane)}",
             err=True,
         )
 
@@ -378,7 +380,7 @@ async def _report_dead_children(conn: Connector, queue: str, parents: list[str])
     for parent in parents:
         async for child_queue, child in dead_children(conn.queue(queue), parent):
             echo(
-                f"emq: {parent} waits for a dead child; to run it: emq requeue {child_queue} {child}",
+                f"emq: {parent} waits for a dead child; to run it: {program()} requeue {child_queue} {child}",
                 err=True,
             )
 

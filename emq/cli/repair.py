@@ -12,7 +12,7 @@ from ..errors import EmqError
 from ..keys import Keyspace
 from ..monitoring.display import format_count
 from ..queue.repair import Orphan, repair_lanes, repair_orphans
-from .shell import DEFAULT_URL, Json, Queue, Url, echo, on, print_json, print_result, show_progress
+from .shell import DEFAULT_URL, Json, Queue, Url, echo, on, print_json, print_result, program, show_progress
 
 
 def repair(
@@ -35,7 +35,7 @@ def repair(
         with show_progress(f"orphaned jobs {outcome}", quiet=as_json) as progress:
             orphans = await repair_orphans(conn, keys, apply, progress)
         if not orphans and not lane_problems and queue not in [name async for name in conn.queues()]:
-            raise EmqError(f"no such queue: {queue}. `emq queues` lists the queues at {conn.address}")
+            raise EmqError(f"no such queue: {queue}. `{program()} queues` lists the queues at {conn.address}")
         return orphans, lane_problems
 
     orphans, lane_problems = on(url, scan)

@@ -59,7 +59,7 @@ async def repair_lanes(conn: Connector, keys: Keyspace, apply: bool) -> int:
         return await Lanes(conn, keys.queue).recount(apply=apply)
     except WrongState:
         log.warning(
-            "too many active jobs to check the lanes; run `emq recount %s` later",
+            "too many active jobs to check the lanes of %s; run the recount command later",
             keys.queue,
             extra={"event_key": "emq.repair.lanes_skipped"},
         )

@@ -23,9 +23,9 @@ from tests.reference.markdown import code, page, table
 COLUMNS = ("Metric", "Type", "Label", "Description")
 
 INTRO = """\
-With `OPS_LISTEN` set, each game process serves Prometheus metrics at `/metrics`. `emq work --metrics PORT` serves
-the `emq_` metrics. Sum counters across processes unless a section says otherwise; they reset when their process
-restarts.
+With `OPS_LISTEN` set, each game process serves Prometheus metrics at `/metrics`.
+`emq work MODULE:app --metrics PORT` serves the `emq_` metrics. Sum counters across processes unless a section says
+otherwise; they reset when their process restarts.
 
 Latency histograms share buckets from 5 ms to one hour. A player's total wait is `codemojex_message_age_seconds` plus
 `codemojex_answer_seconds`. For p99 reply latency, use `histogram_quantile(0.99, sum by (le)

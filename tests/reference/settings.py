@@ -8,9 +8,9 @@ from codemojex.config.secret_files import FILE_VARIABLES
 from tests.reference.markdown import ROOT, code, page, table
 
 INTRO = """\
-Set these in the environment, in `.env`, or in a file given with `codemojex --env-file FILE`. The environment takes
-precedence. `codemojex settings --effective` shows the values in use and their sources. Restart a process to apply a
-change; with Compose, run `docker compose up -d`.
+Set these in the environment, in `.env`, or in a file given with `codemojex --env-file FILE COMMAND`. The environment
+takes precedence. `codemojex settings --effective` shows the values in use and their sources. Restart a process to apply
+a change; with Compose, run `docker compose up -d`.
 A name that ends in `_FILE` [reads the value from a file](../operating/settings.md#secrets-from-files)."""
 
 

@@ -71,7 +71,7 @@ def _skipped_notice_findings(count: int) -> Iterator[Finding]:
         detail = f"{format_count(count, 'pending message')} that a notifier could not render; other messages are sent"
         fix = (
             "after a rollback, run the newer version to send them; otherwise report the `notice.render_failed` log "
-            "lines as a bug, and discard them with `codemojex notices list` and `notices drop CHAT`"
+            "lines as a bug, and discard them with `codemojex notices list` and `codemojex notices drop CHAT`"
         )
         yield Finding("messages", Level.NOTE, detail, fix)
 

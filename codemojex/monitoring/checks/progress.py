@@ -32,7 +32,7 @@ def backlog_findings(
             "guesses",
             "a guess has waited for its score",
             now - (unscored_since or now),
-            "check the workers, `codemojex player paused` and `codemojex queue stats`",
+            "check the workers, `codemojex player paused` and `codemojex queue queues`",
         ),
         _wait_finding(
             "messages",

@@ -22,6 +22,7 @@ from ..shell import (
     Url,
     echo,
     print_json,
+    program,
     read_from,
     show,
 )
@@ -59,7 +60,8 @@ def dead(
                 errors = [_summary(error) for error in group.errors]
                 print_json({"task": group.task, **_summary(group), "errors": errors})
         if task and not (ids or groups or after):
-            echo(f"emq: no dead letter has the task {task.task}; see emq dead {queue} --counts", err=True)
+            advice = f"see {program()} dead {queue} --counts"
+            echo(f"emq: no dead letter has the task {task.task}; {advice}", err=True)
         elif shows_groups and not as_json:
             _print_groups(queue, groups, number)
         return ids
@@ -101,4 +103,4 @@ def _print_groups(queue: str, groups: Sequence[DeadGroup], number: int) -> None:
     show(f"{queue}: {total}", ("task", "jobs", "latest", "its error"), rows)
     if len(groups) > number:
         echo(f"To see {format_count(len(groups) - number, 'more task')}, raise --number.")
-    echo(f"To retry one task: emq requeue {queue} --task NAME")
+    echo(f"To retry one task: {program()} requeue {queue} --task NAME")

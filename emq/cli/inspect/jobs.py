@@ -32,6 +32,7 @@ from ..shell import (
     extract_job_id,
     parse_lane,
     print_json,
+    program,
     read_from,
     show,
 )
@@ -96,7 +97,7 @@ def peek(
         ]
         show(queue, ("id", "lane", "created", "claims", "payload"), rows)
     if len(jobs) == number:
-        echo(f"emq: there may be more: raise --number, or page with `emq browse {queue}`", err=True)
+        echo(f"emq: there may be more: raise --number, or page with `{program()} browse {queue}`", err=True)
 
 
 async def _peek_ids(conn: Connector, keys: Sequence[str], number: int) -> list[bytes]:
@@ -181,7 +182,7 @@ def job(
     if not is_valid(id):
         raise EmqError(
             f"{id!r:.60} is not a valid id. To list the jobs of a task: "
-            f"emq browse {queue} STATE --task {shlex.quote(text(id))}"
+            f"{program()} browse {queue} STATE --task {shlex.quote(text(id))}"
         )
 
     async def read(conn: Connector) -> tuple[dict[str, object], int]:
