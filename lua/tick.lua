@@ -4,12 +4,12 @@ tick: report which upkeep a queue needs, so that an idle worker sends one comman
 For a caller that waits for work, it also wakes a worker if there are jobs, because EchoMQ's producers wake nobody.
 
 The reply's first four values are above 0 if there are jobs to claim, expired leases, flow signals, and parents or
-ordered lanes. `ms` is as in promote.lua. `repeats` changes when a repeat does; it is 0 if unwanted or too large.
+ordered lanes. `ms` is as in promote.lua. `repeats` lists the names and due times of the soonest repeats.
 
 KEYS   1 pending    zset    waiting jobs without a lane
        2 base       string  emq:{q}:
 ARGV   1 waits      int     1 if the caller waits for a wake token; else 0
-       2 copies     int     1 to describe the repeats, so that the caller sees whether its copies are current; else 0
+       2 copies     int     1 to list as many repeats as the caller copies, so that it sees a change; else 0
 BUILT  ring         list    groups that can be served
        resting      zset    rate-limited groups
        meta         hash    `paused`
@@ -18,7 +18,6 @@ BUILT  ring         list    groups that can be served
        schedule     zset    job id -> due time
        repeat       zset    name -> next time of repeats with an interval
        cron         zset    the same for repeats with a cron expression
-       repeat:<name> hash   a repeat
        flow:outbox  list    signals for parents in other queues
        flow:cancels list    descendants that remain to be cancelled
        parents      zset    parents that wait for their children
@@ -31,7 +30,7 @@ local waits, copies = ARGV[1], ARGV[2]
 
 -- include: wake
 
-local MAX_REPEATS, MAX_BYTES = 100, 100000
+local MAX_REPEATS = 1000 -- as in emq/queue/repeat_copies.py
 
 local ring, resting, active, stopping = base .. 'ring', base .. 'resting', base .. 'active', base .. 'stopping'
 local outbox, cancels = base .. 'flow:outbox', base .. 'flow:cancels'
@@ -39,8 +38,9 @@ local parents, ordered = base .. 'parents', base .. 'gordered'
 local schedule, intervals, cron = base .. 'schedule', base .. 'repeat', base .. 'cron'
 
 -- Some hosts also bill the commands inside a script, so rule out as much as possible with each.
-local has_jobs = redis.call('EXISTS', pending, ring, resting, active, stopping, schedule, outbox, cancels, parents, ordered) > 0
-if not has_jobs and redis.call('EXISTS', intervals, cron) == 0 then
+local key_count = redis.call('EXISTS', pending, ring, resting, active, stopping, schedule, outbox, cancels, parents, ordered,
+  intervals, cron)
+if key_count == 0 then
   return { 0, 0, 0, 0, -1, {} }
 end
 -- include: clock
@@ -49,8 +49,17 @@ local function earliest(key)
   return tonumber(redis.call('ZRANGE', key, 0, 0, 'WITHSCORES')[2] or '') or math.huge
 end
 
-local ready, lapsed, signals, sweeps, soonest = 0, 0, 0, 0, math.huge
-if has_jobs then
+local repeats, soonest = {}, math.huge
+for _, index in ipairs({ intervals, cron }) do
+  local times = redis.call('ZRANGE', index, 0, copies == '1' and MAX_REPEATS or 0, 'WITHSCORES')
+  if #times > 0 then
+    key_count, soonest = key_count - 1, math.min(soonest, tonumber(times[2]))
+    repeats[#repeats + 1] = times
+  end
+end
+
+local ready, lapsed, signals, sweeps = 0, 0, 0, 0
+if key_count > 0 then -- the other keys hold jobs
   if redis.call('EXISTS', pending, ring, resting) > 0 and not redis.call('HGET', base .. 'meta', 'paused') then
     ready = 1
   end
@@ -59,23 +68,7 @@ if has_jobs then
   end
   lapsed = math.min(earliest(active), earliest(stopping)) <= now and 1 or 0
   signals, sweeps = redis.call('EXISTS', outbox, cancels), redis.call('EXISTS', parents, ordered)
-  soonest = earliest(schedule)
-end
-
-local repeats, bytes = copies == '1' and {}, 0
-for _, index in ipairs({ intervals, cron }) do
-  local times = redis.call('ZRANGE', index, 0, repeats and MAX_REPEATS or 0, 'WITHSCORES')
-  soonest = math.min(soonest, tonumber(times[2] or '') or math.huge)
-  for i = 1, repeats and #times or 0, 2 do
-    local name = times[i]
-    local record = base .. 'repeat:' .. name
-    bytes = bytes + redis.call('HSTRLEN', record, 'template')
-    if #repeats == MAX_REPEATS or bytes > MAX_BYTES then
-      repeats = false
-      break
-    end
-    repeats[#repeats + 1] = { name, times[i + 1], redis.call('HGETALL', record) }
-  end
+  soonest = math.min(soonest, earliest(schedule))
 end
 local left = soonest < math.huge and math.min(math.max(0, soonest - now), 86400000) or -1
-return { ready, lapsed, signals, sweeps, left, repeats or 0 }
+return { ready, lapsed, signals, sweeps, left, repeats }

@@ -1,1 +1,1 @@
-"""Counts the commands that an idle worker sends, which hosted servers bill for."""
+"""Counts the commands of an idle worker, including those inside scripts, which hosted servers bill for."""

@@ -51,6 +51,7 @@ CONTENDERS = (
     Contender(
         "emq, one queue and that task, `--poll 30`", "emq work idle_emq:app --poll 30", features="cron"
     ),
+    Contender("emq, one queue and twenty such tasks", features="cron " * 20),
     Contender("emq, one queue and an outbox", features="outbox"),
     Contender("Celery", "celery --app app_celery worker --concurrency 1", "celery"),
     Contender("huey", "huey.bin.huey_consumer app_huey.huey", "huey"),

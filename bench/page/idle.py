@@ -15,18 +15,18 @@ def section(data: Raw) -> str:
     rows = [
         [
             f"{one.name} {version(one.pins)}" if one.pins else one.name,
+            format_rate(counts["sent"] + counts["in_scripts"]),
             format_rate(counts["sent"]),
-            format_rate(counts["in_scripts"]),
         ]
         for one in CONTENDERS
         if (counts := data["counts"].get(one.name))
     ]
     return blocks(
         TITLE,
-        "Some hosted servers bill by the command, and may also count the commands that a script runs. "
+        "Some hosted servers bill by the command, and count those that a script runs, so the total includes them. "
         "Each worker has one process and otherwise its defaults; a peer has one queue. "
         f"`MONITOR` counted their commands for {data['seconds']:g} s, including heartbeats.",
-        table(("Commands a day", "Sent", "Inside scripts"), rows),
+        table(("Commands a day", "Total", "Sent by the worker"), rows),
         *(f"**{name} is missing:** {reason}" for name, reason in data["absent"].items()),
         "These counts do not depend on the machine, so `python -m bench idle` updates this table alone.",
     )

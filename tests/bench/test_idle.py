@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from bench.idle import measuring
 from bench.page import idle
+from bench.page.markdown import format_rate
 
 
 async def test_commands_inside_scripts_are_counted_apart() -> None:
@@ -14,6 +15,7 @@ async def test_commands_inside_scripts_are_counted_apart() -> None:
 
     data = await measuring.compare(measuring.Plan(warm_up_s=5, seconds=10, contenders=(first, ending)))
 
-    assert 0 < data["counts"][first.name]["sent"] < data["counts"][first.name]["in_scripts"]
+    counts = data["counts"][first.name]
+    assert 0 < counts["sent"] < counts["in_scripts"]
     assert [*data["absent"]] == [ending.name]
-    assert f"| {first.name} |" in idle.section(data)
+    assert f"| {first.name} | {format_rate(sum(counts.values()))} |" in idle.section(data)

@@ -1,4 +1,4 @@
-"""The idle benchmark's app. BENCH_FEATURES lists what it has besides one task."""
+"""The idle benchmark's app. BENCH_FEATURES lists what it has besides one task; `cron` may be repeated."""
 
 from __future__ import annotations
 
@@ -24,5 +24,5 @@ def noop() -> None:
 
 for queue in ("default", "mail", "reports") if "queues" in FEATURES else ("default",):
     app.task(name=queue, queue=queue)(noop)
-if "cron" in FEATURES:
-    app.task(cron="0 3 * * *")(noop)
+for number in range(FEATURES.count("cron")):
+    app.task(name=f"daily{number}", cron="0 3 * * *")(noop)

@@ -33,7 +33,8 @@ SWEEP_INTERVAL_TICKS = 5
 """The number of ticks between sweeps. A sweep checks one page per tick, or more if it finds problems."""
 
 COPY_INTERVAL_TICKS = 120
-"""How often repeats that look unchanged are copied anyway, to notice a loss of data that was repaired between ticks."""
+"""How often repeats that look unchanged are copied anyway. A tick sees only their names and due times, so it misses a
+new payload, and a loss of data that was repaired between ticks."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -203,7 +204,7 @@ class Maintenance:
                 return
 
     async def _copy_repeats(self, description: object) -> None:
-        """Update the copies, unless the tick has described the repeats as they were at the last update."""
+        """Update the copies, unless the tick has seen the same names and due times as at the last update."""
         seen = (description, self._retries.connection_failures)
         if description == 0 or seen != self._copied or time.monotonic() >= self._copies_expire_at:
             # The description is older than the copies if the repeats have just been restored or registered.

@@ -34,13 +34,22 @@ async def test_a_tick_asks_only_for_what_is_due(jobs: emq.Queue) -> None:
     assert await needs_of(jobs) == (0, 1, 0, 0, DAY_MS, [])
 
 
-async def test_a_tick_describes_repeats_unless_they_are_large(jobs: emq.Queue) -> None:
-    descriptions = []
-    for payload in ("a", "a", "b", "c" * 100_001):
-        await jobs.repeats.every("report", DAY_MS, payload)
-        descriptions.append((await needs_of(jobs)).repeats)
+async def test_a_tick_lists_the_names_and_due_times_of_repeats(jobs: emq.Queue, keys: Keyspace) -> None:
+    await jobs.conn.command("ZADD", keys.repeat, 3, "c", 1, "a")
+    await jobs.conn.command("ZADD", keys.cron, 2, "b")
 
-    assert descriptions[0] == descriptions[1] != descriptions[2] != descriptions[3] == 0
+    assert await needs_of(jobs) == (0, 0, 0, 0, 0, [[b"a", b"1", b"c", b"3"], [b"b", b"2"]])
+
+
+@pytest.mark.parametrize("indexes", [["repeat"], ["cron"], ["repeat", "cron"]], ids=" and ".join)
+async def test_a_tick_finds_jobs_beside_repeats(jobs: emq.Queue, keys: Keyspace, indexes: list[str]) -> None:
+    for index in indexes:
+        await jobs.conn.command("ZADD", keys.base + index, 1, index)
+    await enqueued(jobs, 1)
+
+    needs = await needs_of(jobs)
+
+    assert (needs.claim, needs.due_ms) == (1, 0)
 
 
 @pytest.mark.parametrize("fault", ["none", "dead wait", "failing tick"])
