@@ -388,14 +388,16 @@ def queue(
 ) -> None:
     """Run an `emq` command against the configured queue server."""
     from codemojex.cli.queue_access import queues_modified_by_command, require_own_queues
+    from codemojex.monitoring.queues import work_by_queue
     from codemojex.process.connections import queue_address, with_own_folder
     from emq.cli.main import app
+    from emq.monitoring.work_names import naming_work
 
     words = words or []
     if {"-h", "--help", "--version"} & set(words) or not words:
         raise SystemExit(_cached_command(app)(words, prog_name=context.command_path, standalone_mode=False))
     settings = runtime.run(lambda: with_own_folder(read_settings()))
-    with queue_address(settings) as url:
+    with queue_address(settings) as url, naming_work(work_by_queue(settings)):
         if names := queues_modified_by_command(words):
             runtime.run(lambda: require_own_queues(settings, names))
         os.environ["REDIS_URL"] = url  # emq reads its URL from here

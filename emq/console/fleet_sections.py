@@ -7,11 +7,11 @@ from collections.abc import Sequence
 from itertools import groupby
 from operator import itemgetter
 
-from ..monitoring.display import task_label
 from ..monitoring.journal import read_last_runs
 from ..monitoring.metrics import Metric, fleet_metrics, of_queue
 from ..monitoring.previews import Previews
 from ..monitoring.status import ranked_tasks, ranked_workers
+from ..monitoring.work_names import work_name
 from ..queue.jobs import Queue
 from . import pages
 from .history import History
@@ -30,7 +30,7 @@ async def workers(history: History, request: Request) -> Page:
 async def tasks(history: History, request: Request) -> Page:
     """Return the page of tasks. It also lists the repeats, because a task that missed its day has no runs to show."""
     queues, search = await history.queues(), request.query.get("name", "").strip().lower()
-    rows = [task for task in await ranked_tasks(queues) if search in task_label(task.name).lower()]
+    rows = [task for task in await ranked_tasks(queues) if search in work_name(task.queue, task.name).lower()]
     if (field := request.query.get("sort", "")) in pages.tasks.ORDERS.values():
         rows.sort(key=lambda task: -getattr(task.total, field))
     repeats = await _repeats(queues, search, Pager(request.query, "repeats"))

@@ -20,6 +20,7 @@ from ...monitoring.display import (
 )
 from ...monitoring.journal import TaskRow, WorkerRow, queues_with_workers
 from ...monitoring.status import longest_running, ranked_tasks, ranked_workers
+from ...monitoring.work_names import work_name
 from ..shell import DEFAULT_URL, Json, Url, echo, print_json, read_from, show
 
 _LONGEST_JOBS = 10
@@ -57,7 +58,13 @@ def workers(queues: Queues = None, url: Url = DEFAULT_URL, as_json: Json = False
     show("", ("host:pid", "state", "version", "queues", "busy", "last seen"), rows)
     if running := longest_running(found)[:_LONGEST_JOBS]:
         jobs = [
-            (job.id, text(task_label(job.task)), job.queue, worker_name(worker), format_ago(job.started_ms))
+            (
+                job.id,
+                text(work_name(job.queue, job.task)),
+                job.queue,
+                worker_name(worker),
+                format_ago(job.started_ms),
+            )
             for job, worker in running
         ]
         show("\nRunning longest", ("job", "task", "queue", "worker", "started"), jobs)
@@ -81,7 +88,7 @@ def tasks(queues: Queues = None, url: Url = DEFAULT_URL, as_json: Json = False) 
         return
     rows = [
         (
-            text(task_label(task.name)),
+            text(work_name(task.queue, task.name)),
             task.queue,
             task.total.runs,
             task.total.failures,

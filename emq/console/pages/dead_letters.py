@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from urllib.parse import quote
 
 from ...monitoring.display import describe_lane, format_count, text
+from ...monitoring.work_names import work_name
 from ...queue.dead_letter_log import task_name
 from ...queue.search import DeadGroup, Selection
 from ...queue.settling import ERROR_LENGTH
@@ -57,13 +58,14 @@ def _task_card(name: str, task: DeadGroup, key: str) -> Html:
                 _group_link(name, error, error.reason or "No reason was recorded."),
                 tag("small", " latest example, ", ago(error.died_ms)),
             ),
-            _requeue_form(error, f"{key}-{index}") if error.count < task.count else None,
+            _requeue_form(name, error, f"{key}-{index}") if error.count < task.count else None,
         )
         for index, error in enumerate(errors)
     ]
+    heading = tag("h2", _group_link(name, task, work_name(name, task.task)))
     return tag(
         "li",
-        tag("header", tag("h2", _group_link(name, task, task.task)), _requeue_form(task, key, class_="good")),
+        tag("header", heading, _requeue_form(name, task, key, class_="good")),
         rows,
         tag("div", tag("b", other_count), tag("p", "Other errors")) if other_count else None,
     )
@@ -75,8 +77,8 @@ def _group_link(name: str, group: DeadGroup, label: str) -> Html:
     )
 
 
-def _requeue_form(group: DeadGroup, key: str, **attributes: str) -> Html:
-    question = f"Run {format_count(group.count, 'job')} of {text(group.task)} again?"
+def _requeue_form(name: str, group: DeadGroup, key: str, **attributes: str) -> Html:
+    question = f"Run {format_count(group.count, 'job')} of {text(work_name(name, group.task))} again?"
     return row_form(
         button(f"Requeue {group.count:,}", "requeue-group", confirm=question, key=key, **attributes),
         task=quote(group.task),

@@ -6,8 +6,9 @@ from collections import Counter
 from collections.abc import Sequence
 from urllib.parse import urlencode
 
-from ...monitoring.display import NO_RUNS, format_duration, task_label, text
+from ...monitoring.display import NO_RUNS, format_duration, text
 from ...monitoring.journal import HOUR_MS, TaskRow
+from ...monitoring.work_names import work_name
 from ...queue.search import Selection
 from ..markup import Content, Html, Points, ago, chart, join, sparkline, table, tag
 from ..paging import Pager
@@ -36,7 +37,9 @@ def tasks(rows: Sequence[TaskRow], pager: Pager) -> Html:
     slowest = max(rows, key=lambda task: task.total.p95_ms)
     charts = [
         *_count_charts(rows),
-        _duration_chart(f"Slowest p95: {text(task_label(slowest.name), 40)}", slowest, "p95_ms"),
+        _duration_chart(
+            f"Slowest p95: {text(work_name(slowest.queue, slowest.name), 40)}", slowest, "p95_ms"
+        ),
     ]
     links = {
         column: "?" + urlencode({"name": pager.query.get("name", ""), "sort": field})
@@ -71,7 +74,9 @@ def task(queue: str, name: str, row: TaskRow | None, similar: Sequence[TaskRow])
         tag("a", TABS[state], href=list_url(queue, state, Selection(name)), class_="button")
         for state in ("pending", "active", "scheduled", "dead")
     ]
-    top = join(tag("h2", "Task ", text(name)), tag("nav", "Its jobs:", links, class_="pager"))
+    top = join(
+        tag("h2", "Task ", text(work_name(queue, name))), tag("nav", "Its jobs:", links, class_="pager")
+    )
     if row is None:
         suggestions = [(task_link(queue, other.name), other.total.runs) for other in similar]
         message = "That is not a job ID, and no task of that name has a recorded run in the last day."
