@@ -13,8 +13,9 @@ import typer
 from ..connection.connector import Connector
 from ..errors import EmqError, Gone, WrongState
 from ..keys import Keyspace
-from ..monitoring.display import describe_lane, format_count, lane_name
+from ..monitoring.display import describe_lane, format_count, lane_name, text
 from ..monitoring.status import describe_extra_run
+from ..queue import task_jobs
 from ..queue.admin import Admin
 from ..queue.dead_letters import DeadLetters
 from ..queue.declarations import tasks_of_lanes
@@ -55,11 +56,22 @@ def requeue(
     every: Annotated[bool, typer.Option("--all", help="Requeue all current dead letters.")] = False,
     task: Task = None,
     as_json: Json = False,
+    retries: Annotated[
+        bool, typer.Option("--retries", help="With --task: run its scheduled retries now instead.")
+    ] = False,
+    yes: Yes = False,
 ) -> None:
     """Requeue dead letters in their original lanes, with their attempts reset.
 
     A flow's parent waits for its dead children again, so they are listed with the command that requeues them.
+
+    --retries resets no attempts, and leaves delayed jobs and dead letters as they are.
     """
+    if retries:
+        if task is None or ids or every:
+            raise typer.BadParameter("--retries must be given with --task, and without job IDs or --all")
+        _retry_task(queue, task.task, url, yes, as_json)
+        return
     if bool(ids) == (every or task is not None):
         raise typer.BadParameter("give either job IDs, --task or --all")
 
@@ -92,18 +104,72 @@ def requeue(
 
 def remove(
     queue: Queue,
-    ids: Annotated[list[str], typer.Argument(help="IDs of jobs in any state.", show_default=False)],
+    ids: Annotated[
+        list[str] | None, typer.Argument(help="IDs of jobs in any state.", show_default=False)
+    ] = None,
     url: Url = DEFAULT_URL,
     yes: Yes = False,
     as_json: Json = False,
+    task: Task = None,
+    delayed: Annotated[
+        bool, typer.Option("--delayed", help="With --task: also delete delayed jobs.")
+    ] = False,
 ) -> None:
     """Delete jobs permanently.
 
     A worker that is running one of them can no longer complete it.
+
+    --task deletes a task's waiting jobs and scheduled retries, but no running job. Their parents follow on_death.
     """
-    ids = [extract_job_id(id) for id in ids]
+    if bool(ids) == (task is not None) or (ids and delayed):
+        raise typer.BadParameter("give either job IDs, or --task with or without --delayed")
+    if task:
+        _remove_task(queue, task.task, delayed, url, yes, as_json)
+        return
+    ids = [extract_job_id(id) for id in ids or ()]
     confirm(f"Permanently delete {format_count(len(ids), 'job')} from {queue}?", yes)
     _raise_if_failed(on(url, lambda conn: _apply_to_jobs(ids, Admin(conn, queue).remove, "removed", as_json)))
+
+
+def _remove_task(queue: str, task: str, delayed: bool, url: str, yes: bool, as_json: bool) -> None:
+    jobs = _count_task(queue, task, url)
+    ids = jobs.removable(delayed=delayed)
+    if jobs.delayed and not delayed:
+        echo("emq: delayed jobs are kept unless you add --delayed", err=True)
+    echo(task_jobs.REMOVAL_LIMITS, err=True)
+    confirm(f"Permanently remove {format_count(len(ids), 'job')} of {task}?", yes or not ids)
+
+    async def delete(conn: Connector) -> tuple[int, int]:
+        with show_progress("jobs deleted", quiet=as_json) as progress:
+            return await task_jobs.remove(conn.queue(queue), ids, progress)
+
+    count, running_count = on(url, delete)
+    kept = f" Kept {running_count:,} that had started." if running_count else ""
+    message = f"Removed {format_count(count, 'job')} of {task}.{kept}"
+    print_result(as_json, message, _target_fields(queue), "removed", jobs=count, running=running_count)
+
+
+def _retry_task(queue: str, task: str, url: str, yes: bool, as_json: bool) -> None:
+    ids = _count_task(queue, task, url).retrying
+    confirm(f"Retry {format_count(len(ids), 'job')} of {task} now?", yes or not ids)
+
+    async def retry(conn: Connector) -> int:
+        with show_progress("retries made due", quiet=as_json) as progress:
+            return await task_jobs.retry_now(conn.queue(queue), ids, progress)
+
+    count = on(url, retry)
+    message = f"Retrying {format_count(count, 'job')} of {task} now."
+    print_result(as_json, message, _target_fields(queue), "requeued", jobs=count)
+
+
+def _count_task(queue: str, task: str, url: str) -> task_jobs.TaskJobs:
+    """Find a task's unfinished jobs and print their counts. Raise ``Gone`` if it has none."""
+    jobs = on(url, lambda conn: task_jobs.find(conn.queue(queue), task))
+    if not jobs.removable(delayed=True) and not jobs.running:
+        hint = f"; the nearest tasks that do: {', '.join(map(text, jobs.similar))}" if jobs.similar else ""
+        raise Gone(f"the task {text(task)} has no waiting, scheduled or running job in {queue}{hint}")
+    echo(f"Jobs of {task} in {queue}: {jobs.summary()}.", err=True)
+    return jobs
 
 
 def cancel(

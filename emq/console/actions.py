@@ -8,6 +8,8 @@ from collections.abc import Sequence
 from ..errors import Gone, WrongState
 from ..monitoring.display import format_count, lane_name, text
 from ..monitoring.status import describe_extra_run
+from ..monitoring.work_names import work_name
+from ..queue import task_jobs
 from ..queue.flow_children import dead_children
 from ..queue.jobs import Queue
 from ..queue.search import Search, Selection
@@ -54,9 +56,23 @@ async def run_action(queue: Queue, tab: str, request: Request) -> str:
             return _requeue_summary(await queue.dead_letters.requeue_many(ids))
         case "dead", "remove":
             return await _remove_dead_letters(queue, ids)
+        case "pending" | "scheduled", "retry-task" | "remove-task":
+            return await _run_task_action(queue, action, request)
         case "job", _:
             return await _run_job_action(queue, request.query.get("id", ""), action)
     return "Unknown action."
+
+
+async def _run_task_action(queue: Queue, action: str, request: Request) -> str:
+    task, newest_id = unquote(request.one("task").encode()), request.one("newest")
+    jobs = await task_jobs.find(queue, task)
+    ids = jobs.retrying if action == "retry-task" else jobs.removable(delayed=bool(request.one("delayed")))
+    ids = [id for id in ids if id <= newest_id]  # newer jobs were not counted
+    if action == "retry-task":
+        return f"Retrying {format_count(await task_jobs.retry_now(queue, ids), 'job')} of {text(task)} now."
+    count, running_count = await task_jobs.remove(queue, ids)
+    kept = f" Kept {running_count:,} that had started." if running_count else ""
+    return f"Removed {format_count(count, 'job')} of {text(task)}.{kept}"
 
 
 async def _run_job_action(queue: Queue, id: str, action: str) -> str:
@@ -80,7 +96,8 @@ async def _requeue(queue: Queue, selection: Selection | None) -> str:
     outcomes: list[object] = []
     async for page in Search(queue).dead_ids(selection):
         outcomes += await queue.dead_letters.requeue_many(page)
-    return _requeue_summary(outcomes, f" of {text(selection.task)}" if selection else "")
+    scope = f" of {text(work_name(queue.name, selection.task))}" if selection else ""
+    return _requeue_summary(outcomes, scope)
 
 
 def _requeue_summary(outcomes: Sequence[object], scope: str = "") -> str:

@@ -10,6 +10,7 @@ from ..monitoring.display import task_label
 from ..monitoring.journal import read_last_runs, read_tasks
 from ..monitoring.previews import PAGE_LOG_BYTES, Previews
 from ..monitoring.status import Snapshot, Status, read_starts
+from ..queue import task_jobs
 from ..queue.declarations import tasks_of_lanes
 from ..queue.jobs import Queue
 from ..queue.search import ListedState, Search, Selection
@@ -95,6 +96,9 @@ async def _job_list(queue: Queue, state: ListedState, request: Request, sample: 
     async def groups() -> Html:
         return pages.dead_letters.groups(name, await search.dead_groups(selection), Pager(query))
 
+    async def actions() -> Html:
+        return pages.jobs.task_actions(query["task"], await task_jobs.find(queue, query["task"]))
+
     async def rows() -> Html:
         ids = await search.browse_ids(state, selection, pages.parts.JOBS_PER_PAGE, before)
         if state == "dead":
@@ -103,8 +107,11 @@ async def _job_list(queue: Queue, state: ListedState, request: Request, sample: 
         starts = await read_starts(queue) if state == "active" else {}
         return pages.jobs.jobs(name, state, selection, [job async for job in previews.jobs(ids)], starts)
 
+    has_actions = selection and not selection.kind and state in ("pending", "scheduled") and not before
+    unfinished = sample.counts.waiting + sample.counts.scheduled
     return join(
         pages.parts.filter_note(name, state, selection),
+        await _deferred("Counting", actions, unfinished, request) if has_actions else None,
         await _deferred("Counting", groups, size, request) if state == "dead" and not before else None,
         await (_deferred("Searching", rows, size, request) if selection else rows()),
     )

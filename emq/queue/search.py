@@ -6,12 +6,14 @@ their number, but never holds the server for longer than one step.
 
 from __future__ import annotations
 
+import contextlib
 import re
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple, TypeAlias
 
 from ..connection.resp import checked, is_error
+from ..errors import Gone
 from ..ids import parse
 from ..keys import Keyspace
 from ..scripts import script
@@ -32,20 +34,39 @@ ListedState: TypeAlias = Literal["pending", "active", "scheduled", "dead", "pare
 
 _KIND_CHARS = 300
 _VALUE = re.compile(r"""(?<!\w)(?:'[^']*'|"[^"]*")|(?<= )[^\s\d@/'"]*+[\d@/][^\s'"]*""")
+_CODE = re.compile(
+    r"""(?: \b(?:http(?:/[\d.]+)?|status|errno|(?:win)?error|exit|signal|sqlstate)(?:[ _]?code)? [ :='"(]{1,4}
+          | \b(?:returncode|(?:return|response|with)[ _]code) [ :='"]{1,4}
+          | \bcode [ :='"]{1,4} (?=-?\d{1,3}\b)  # a longer one may be a postal code
+          | (?:^(?!KeyError)[\w.]+:|\b(?:returned|responded|replied|answered|response|got|with)) [ ]\[? (?=[45]\d\d\b)
+          | :[ ]\( (?=\d{3,4},)  # the arguments of an SMTP or MySQL error
+        ) (-?\d\w{0,4}) (?![\w@/-])""",
+    re.IGNORECASE | re.VERBOSE,
+)
 
 
 def error_kind(reason: str) -> str:
-    """Return an error without the values that differ between jobs: numbers, ids, addresses, paths and quoted text."""
-    return _VALUE.sub("…", reason[:_KIND_CHARS]) or "…"
+    """Return an error without the values that differ between jobs: numbers, ids, addresses, paths and quoted text.
+
+    Status, error and exit codes are kept, because they tell causes apart.
+    """
+    head = reason[:_KIND_CHARS]
+    codes = [*_CODE.finditer(head)]
+
+    def mask(value: re.Match[str]) -> str:
+        return " ".join(code[1] for code in codes if value.start() <= code.start(1) < value.end()) or "…"
+
+    return _VALUE.sub(mask, head) or "…"
 
 
 class Label(NamedTuple):
-    """A job's task and last error. ``died_ms`` is its creation time if no time of death was recorded."""
+    """A job's task, last error and state. ``died_ms`` is its creation time if no time of death was recorded."""
 
     id: str
     task: str
     reason: str
     died_ms: int
+    state: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,8 +126,8 @@ class Search:
             rows += await self._queue.conn.run(script("labels"), (self._keys.dead, self._keys.base), args)
         tasks = {call: task_name(call) or NO_TASK for call in {row[0] for row in rows}}
         return [
-            Label(id, tasks[call], reason.decode(errors="replace"), read_number(died) or parse(id).unix_ms)
-            for id, (call, reason, died) in zip(ids, rows, strict=True)
+            Label(id, tasks[call], _text(reason), read_number(died) or parse(id).unix_ms, _text(state))
+            for id, (call, reason, died, state) in zip(ids, rows, strict=True)
         ]
 
     async def browse_ids(
@@ -116,15 +137,19 @@ class Search:
         admin = self._queue.admin
         if selection is None:
             return await admin.browse_ids(state, limit, before=before)
-        found: list[tuple[str, int | None]] = []
+        found: dict[str, int | None] = {}
         page = await admin.browse_ids(state, STEP_JOBS, before=before)
         while page:
             ids = list(page)
-            found += [(id, page[id]) for id in await self._matching(ids, selection)]
+            found |= {id: page[id] for id in await self._matching(ids, selection)}
             if len(found) >= limit or len(ids) < STEP_JOBS:
                 break
-            page = await admin.browse_ids(state, STEP_JOBS, before=ids[-1])
-        return dict(found[:limit])
+            page = {}
+            for id in reversed(ids):  # continue after the last job that is still in this state
+                with contextlib.suppress(Gone):
+                    page = await admin.browse_ids(state, STEP_JOBS, before=id)
+                    break
+        return dict([*found.items()][:limit])
 
     async def dead_ids(self, selection: Selection | None = None, after: str = "") -> AsyncIterator[list[str]]:
         """Yield pages of the ids of matching dead letters, oldest first.
@@ -172,6 +197,10 @@ class Search:
 
     async def _matching(self, ids: list[str], selection: Selection | None) -> list[str]:
         return ids if selection is None else [job.id for job in await self.labels(ids) if job in selection]
+
+
+def _text(value: bytes) -> str:
+    return value.decode(errors="replace")
 
 
 def _largest_first(group: DeadGroup) -> tuple[int, str, str]:

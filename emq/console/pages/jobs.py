@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
+from urllib.parse import quote
 
 from ...ids import parse
-from ...monitoring.display import describe_lane, text
+from ...monitoring.display import describe_lane, format_count, text
 from ...monitoring.previews import Excerpt
 from ...monitoring.status import Start
 from ...queue.dead_letter_log import task_name
 from ...queue.search import Selection
 from ...queue.settling import ERROR_LENGTH
+from ...queue.task_jobs import REMOVAL_LIMITS, TaskJobs
 from ...queue.views import JobRow, State, history
 from ...results import Children
 from ..markup import (
@@ -21,6 +23,7 @@ from ..markup import (
     button,
     definition_list,
     join,
+    row_form,
     table,
     tag,
 )
@@ -29,6 +32,7 @@ from .parts import (
     PREVIEW_CHARS,
     failures,
     job_link,
+    list_url,
     next_page_link,
     preview,
     task_link,
@@ -60,12 +64,34 @@ def jobs(
             *(_start_cells(starts.get(job.id)) if state == "active" else []),
             *([ago(job.due_ms)] if time_columns else []),
             job.claims,
-            [preview(job.payload), job.reason and tag("p", text(job.reason, PREVIEW_CHARS), class_="bad")],
+            [
+                preview(job.payload, list_url(name, state, Selection(task_name(job.payload) or ""))),
+                job.reason and tag("p", text(job.reason, PREVIEW_CHARS), class_="bad"),
+            ],
         )
         for job in job_rows
     ]
     return join(
         table(columns, rows, _EMPTY_MESSAGES[state]), next_page_link(name, state, selection, job_rows)
+    )
+
+
+def task_actions(task: str, jobs: TaskJobs) -> Html:
+    """Render the counts of a task's unfinished jobs, and buttons that retry or remove them."""
+
+    def form(verb: str, action: str, ids: Sequence[str], note: str, style: str, **fields: str) -> Content:
+        question = f"{verb} {format_count(len(ids), 'job')} of {text(task)} {note}"
+        submit = button(f"{verb} {len(ids):,}", action, confirm=question, key="".join(fields), class_=style)
+        return row_form(submit, task=quote(task), newest=max(ids), **fields) if ids else None
+
+    due, every = jobs.removable(delayed=False), jobs.removable(delayed=True) if jobs.delayed else []
+    return tag(
+        "div",
+        tag("span", jobs.summary()),
+        form("Retry", "retry-task", jobs.retrying, "now? Delayed jobs keep their times.", "good"),
+        form("Remove", "remove-task", due, f"permanently, but no delayed job? {REMOVAL_LIMITS}", "bad"),
+        form("Remove all", "remove-task", every, f"permanently? {REMOVAL_LIMITS}", "bad", delayed="1"),
+        class_="pager",
     )
 
 

@@ -15,6 +15,7 @@ from ...monitoring.display import (
     text,
 )
 from ...monitoring.journal import Run
+from ...monitoring.work_names import work_name
 from ...queue.search import Selection
 from ...queue.views import DeadLetter, Failure, JobRow, LaneRow
 from ..markup import (
@@ -45,7 +46,7 @@ def task_url(queue: str, task: str) -> str:
 
 def task_link(queue: str, name: str) -> Html:
     """Link to the page of a task of the journal."""
-    return tag("a", text(task_label(name)), href=task_url(queue, task_label(name)))
+    return tag("a", text(work_name(queue, name)), href=task_url(queue, task_label(name)))
 
 
 def queue_link(name: str) -> Html:
@@ -90,14 +91,17 @@ def filter_note(queue: str, state: str, selection: Selection | None) -> Html | N
     if selection is None:
         return None
     error = [" with the error ", tag("b", text(selection.kind))] if selection.kind else None
+    task = tag("b", text(work_name(queue, selection.task)))
     show_all = tag("a", "Show all", href=list_url(queue, state, None))
-    return tag("p", "Only the jobs of ", tag("b", text(selection.task)), error, ". ", show_all)
+    return tag("p", "Only the jobs of ", task, error, ". ", show_all)
 
 
-def preview(payload: bytes) -> Html:
-    """Render the beginning of a payload, or a task's name and the beginning of its arguments."""
+def preview(payload: bytes, url: str = "") -> Html:
+    """Render the beginning of a payload, or a task's name, linked to ``url``, and the beginning of its arguments."""
     name, arguments = split_call(payload)
-    return tag("code", name and [tag("b", text(name, PREVIEW_CHARS)), " "], text(arguments, PREVIEW_CHARS))
+    label = tag("b", text(name, PREVIEW_CHARS))
+    link = tag("a", label, href=url) if url else label
+    return tag("code", name and [link, " "], text(arguments, PREVIEW_CHARS))
 
 
 def failures(attempts: Sequence[Failure], traceback: str) -> Html:

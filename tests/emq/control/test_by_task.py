@@ -58,10 +58,51 @@ async def test_tasks_are_recognized_in_every_kind_of_payload(server_url, queue):
         ("CardError: order 7 of 'Ada L'", "CardError: order 1234 of 'Bo'", True),
         ("CardError: declined", "CardError: expired", False),
         ("Http404: gone", "Http410: gone", False),
+        ("ApiError: HTTP 503 for order 17", "ApiError: HTTP 503 for order 404", True),
+        ("ApiError: HTTP 503 from https://a.example/1", "ApiError: HTTP 503 from https://b.example/2", True),
+        ("OSError: [Errno 111] 10.0.0.1:25 refused", "OSError: [Errno 111] 10.0.0.2:587 refused", True),
+        ("KeyError: 404", "KeyError: 17", True),
+        ("ValueError: bad postal code 90210", "ValueError: bad postal code 10115", True),
+        ("ValueError: error 1234567 in /status/1", "ValueError: error 7654321 in /status/2", True),
     ],
 )
 def test_errors_that_differ_only_in_their_values_are_one_kind(one, other, is_alike):
     assert (error_kind(one) == error_kind(other)) is is_alike
+
+
+@pytest.mark.parametrize(
+    "error",
+    [
+        "RuntimeError: HTTP {}",
+        "RuntimeError: HTTP/1.1 {} from the partner",
+        "HTTPError: HTTP Error {}: failed",
+        "HTTPError: {} Error: for url: https://a.example/7",
+        "HTTPStatusError: Server error '{} Failed' for url 'https://a.example/7'",
+        "ApiError: Error code: {} - no",
+        "ApiError: request failed (status_code={})",
+        """ApiError: the body was '{{"code": {}}}'""",
+        "ApiError: the partner returned {}.",
+        "SMTPDataError: ({}, b'not now')",
+        "OSError: [Errno -{}] failed",
+        "CalledProcessError: Command 'convert 7.png' returned non-zero exit status {}.",
+        "RuntimeError: the process ended with code {}",
+        "DatabaseError: SQLSTATE 23{}",
+    ],
+)
+def test_errors_with_different_codes_are_different_kinds(error):
+    assert error_kind(error.format(503)) != error_kind(error.format(400))
+
+
+async def test_dead_counts_each_status_code_under_its_own_error(emq_, jobs):
+    for order, status in enumerate((400, 503, 503)):
+        await fail(jobs, call("sync"), error=f"RuntimeError: HTTP {status} for order {order}")
+
+    (task,) = lines(await emq_("dead", "--counts", "--json"))
+
+    assert [(error["count"], error["reason"].split()[2]) for error in task["errors"]] == [
+        (2, "503"),
+        (1, "400"),
+    ]
 
 
 async def test_counting_keeps_a_bounded_number_of_groups(jobs, monkeypatch):
@@ -143,6 +184,22 @@ async def test_browse_by_task_finds_jobs_beyond_the_first_step(emq_, jobs, state
 
     assert [job["id"] for job in found] == [ids[1], ids[0]]
     assert [id for id in ids if id in page.body] == ids[:2]
+
+
+async def test_browse_by_task_continues_when_jobs_leave_the_schedule(jobs, monkeypatch):
+    ids = emq.mint_many("JOB", 5)
+    for hours, (id, task) in enumerate(zip(ids, ["mail"] + ["other"] * 4, strict=True), 1):
+        await jobs.enqueue_in(id, call(task), hours * 3_600_000)
+    read_labels = Search.labels
+
+    async def remove_and_read(self, page):
+        if page[-1] == ids[2]:
+            await jobs.admin.remove(ids[2])
+        return await read_labels(self, page)
+
+    monkeypatch.setattr(Search, "labels", remove_and_read)
+
+    assert list(await Search(jobs).browse_ids("scheduled", Selection("mail"), 5)) == ids[:1]
 
 
 async def test_a_waiting_retry_shows_its_error(emq_, jobs):

@@ -22,6 +22,7 @@ pytestmark = pytest.mark.slow
 COMMANDS = """
 queues; stats cm; watch cm --looks 1; workers; tasks; peek cm; browse cm; dead cm; lanes cm; repeats cm; job cm {dead};
 repeats cm --run task:report; limit cm CUS:7 1 --ordered; rate cm 100; pause cm --lane CUS:7; resume cm --lane CUS:7;
+requeue cm --task plain --retries; remove cm --task plain;
 requeue cm --all; cancel cm {later}; remove cm {dead} --yes; purge cm --older 1s --yes; repair cm --apply; recount cm;
 drain cm --scheduled --yes; pause cm; obliterate cm --force --yes
 """

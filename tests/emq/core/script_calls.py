@@ -20,7 +20,7 @@ from emq.monitoring.previews import Previews
 from emq.nodes import NodeKeeper
 from emq.outbox.receipts import Receipts
 from emq.outbox.rows import Row
-from emq.queue import tick
+from emq.queue import task_jobs, tick
 from emq.queue.admin import Admin
 from emq.queue.lane_sweep import LaneSweep
 from emq.queue.repeats import Repeats
@@ -238,7 +238,9 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
         [[], []],
         lambda jobs, _: Previews(jobs).values(Keyspace("cm").job(ID), "hash", ["payload", "group"]),
     ),
-    ("labels", "Search.labels", [[b""] * 3] * 2, lambda jobs, _: Search(jobs).labels([ID] * 2)),
+    ("labels", "Search.labels", [[b""] * 4] * 2, lambda jobs, _: Search(jobs).labels([ID] * 2)),
+    ("remove_waiting", "task_jobs.remove", [1, 0], lambda jobs, _: task_jobs.remove(jobs, [ID] * 2)),
+    ("retry_now", "task_jobs.retry_now", [1, 0], lambda jobs, _: task_jobs.retry_now(jobs, [ID] * 2)),
     ("update_data", "Admin.update_data", 1, lambda _, admin: admin.update_data(ID, b"")),
     ("update_progress", "Admin.update_progress", 1, lambda _, admin: admin.update_progress(ID, "")),
     ("add_log", "Admin.add_log", [1], lambda _, admin: admin.add_log(ID, "")),

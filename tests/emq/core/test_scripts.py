@@ -14,7 +14,7 @@ from emq.monitoring import journal
 from emq.monitoring.previews import Previews
 from emq.nodes import FIRST_REQUEST_CANDIDATES, NodeKeeper
 from emq.outbox.receipts import Receipts
-from emq.queue import tick
+from emq.queue import task_jobs, tick
 from emq.queue.admin import Admin
 from emq.queue.dead_letters import DeadLetters
 from emq.queue.flows import Flows
@@ -129,6 +129,7 @@ OWNERS = {
     owner.__name__: owner
     for owner in (emq.Queue, emq.Lanes, Admin, DeadLetters, Flows, LaneSweep, NodeKeeper, Previews, Repeats)
 } | {"journal": journal, "permissions": permissions, "tick": tick, "Receipts": Receipts, "Search": Search}
+OWNERS["task_jobs"] = task_jobs
 
 
 @pytest.mark.parametrize(

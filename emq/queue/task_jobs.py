@@ -1,0 +1,125 @@
+"""Finds the unfinished jobs of one task, and removes them or runs their retries now, while workers keep running."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import defaultdict
+from collections.abc import Sequence
+from difflib import get_close_matches
+from typing import NamedTuple
+
+from ..connection.resp import checked
+from ..ids import is_valid
+from ..keys import Keyspace
+from ..scripts import script
+from .batches import Progress
+from .flow_signals import deliver_signals
+from .jobs import Queue
+from .search import STEP_JOBS, Search
+
+REMOVAL_LIMITS = (
+    "Running jobs and an outbox's unsent rows are kept. "
+    "If the server loses its data before an outbox's next check, the outbox restores the removed jobs."
+)
+
+STEP_CHANGES = 100
+"""The most jobs that one script changes, and the most sets that one round trip scans."""
+
+RETURN_WAIT_S = 0.5
+"""How long a worker is given to return a job whose task it does not know."""
+
+_DONE, _RUNNING = 1, 2
+
+
+class TaskJobs(NamedTuple):
+    """The ids of a task's unfinished jobs, oldest first.
+
+    Attributes:
+        retrying: jobs that are scheduled after a failure, or until a worker knows their task.
+        delayed: the other scheduled jobs.
+        similar: if the task has no jobs, the nearest names among those that do.
+    """
+
+    waiting: list[str]
+    retrying: list[str]
+    delayed: list[str]
+    running: list[str]
+    similar: list[str]
+
+    def removable(self, *, delayed: bool) -> list[str]:
+        """Return the ids to remove. Waiting jobs come first, because removing a retry can unblock their lane."""
+        return self.waiting + self.retrying + (self.delayed if delayed else [])
+
+    def summary(self) -> str:
+        """Return the counts, like ``3 waiting, 0 retrying, 1 delayed, 0 running``."""
+        states = ("waiting", "retrying", "delayed", "running")
+        return ", ".join(f"{len(getattr(self, state)):,} {state}" for state in states)
+
+
+async def find(queue: Queue, task: str) -> TaskJobs:
+    """Return the unfinished jobs of a task. Parents that wait for their children are left out.
+
+    The ids of all tasks are read first. That is quick, so a job that moves between states is unlikely to be missed.
+    The schedule is read twice, because a job can leave it and return.
+    """
+    k = Keyspace(queue.name)
+    ids = await _scan(queue, [k.schedule])
+    ids |= await _scan(queue, [k.pending, *map(k.lane, await queue.lanes.groups())])
+    for source in (k.active, k.schedule):
+        ids |= await _scan(queue, [source])
+    by_state, other_tasks, ordered = defaultdict[str, list[str]](list), set[str](), sorted(ids)
+    for start in range(0, len(ordered), STEP_JOBS):
+        for job in await Search(queue).labels(ordered[start : start + STEP_JOBS]):
+            if job.task == task:
+                by_state[job.state].append(job.id)
+            elif job.state:
+                other_tasks.add(job.task)
+    similar = [] if by_state else get_close_matches(task, other_tasks, cutoff=0)
+    return TaskJobs(*(by_state[state] for state in ("pending", "retrying", "scheduled", "active")), similar)
+
+
+async def remove(queue: Queue, ids: Sequence[str], progress: Progress = lambda _: None) -> tuple[int, int]:
+    """Remove the jobs that are waiting or scheduled. Return their number, and the number that are running.
+
+    Source: lua/remove_waiting.lua
+    """
+    verdicts = await _run_in_steps(queue, "remove_waiting", ids, progress, queue.remember_ms)
+    removed_count = verdicts.count(_DONE)
+    if running := [id for id, verdict in zip(ids, verdicts, strict=True) if verdict == _RUNNING]:
+        await asyncio.sleep(RETURN_WAIT_S)
+        verdicts = await _run_in_steps(queue, "remove_waiting", running, lambda _: None, queue.remember_ms)
+        removed_count += verdicts.count(_DONE)
+    await deliver_signals(queue.conn, queue.name)  # no worker may be left to signal parents in other queues
+    return removed_count, verdicts.count(_RUNNING)
+
+
+async def retry_now(queue: Queue, ids: Sequence[str], progress: Progress = lambda _: None) -> int:
+    """Make the jobs that are still retrying due, and return their number. Their attempts are not reset.
+
+    Source: lua/retry_now.lua
+    """
+    return (await _run_in_steps(queue, "retry_now", ids, progress)).count(_DONE)
+
+
+async def _run_in_steps(
+    queue: Queue, name: str, ids: Sequence[str], progress: Progress, *args: int
+) -> list[int]:
+    k, verdicts, done_count = Keyspace(queue.name), list[int](), 0
+    while step := ids[len(verdicts) : len(verdicts) + STEP_CHANGES]:
+        reply = await queue.conn.run(script(name), (k.schedule, k.base), (*args, *step))
+        verdicts += reply
+        progress(done_count := done_count + reply.count(_DONE))
+    return verdicts
+
+
+async def _scan(queue: Queue, sets: Sequence[str]) -> set[str]:
+    """Return the ids in some sorted sets. Unlike paging by rank, a scan skips nothing when other members leave."""
+    ids, cursors = set[str](), [(name, b"0") for name in sets]
+    while step := cursors[-STEP_CHANGES:]:
+        del cursors[-STEP_CHANGES:]
+        replies = await queue.conn.pipeline([("ZSCAN", *position, "COUNT", STEP_JOBS) for position in step])
+        for (name, _), (cursor, words) in zip(step, map(checked, replies), strict=True):
+            ids.update(filter(is_valid, (id.decode(errors="replace") for id in words[::2])))
+            if cursor != b"0":
+                cursors.append((name, cursor))
+    return ids
