@@ -7,15 +7,19 @@ import dataclasses
 import shutil
 import sys
 import time
-from collections.abc import Callable, Mapping
+import traceback
+from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from bench import game, page, records
+from bench import checks, game, page, records
 from bench.baseline import measuring
 from bench.distant import measuring as distant
+from bench.distant import releases
 from bench.everyday import measuring as everyday
 from bench.everyday.roster import CONTENDERS
 from bench.idle import measuring as idle
+from bench.page import readme
 from bench.peers import comparing
 from bench.peers.installing import NotInstalled
 from bench.records import ROOT, Raw, Record
@@ -24,21 +28,22 @@ from codemojex.concurrency import runtime
 from codemojex.config.errors import CommandError
 
 DEFAULT_SECTIONS = (
-    "baseline",
     "load",
-    "scenarios",
     "miniapp",
+    "baseline",
     "profile",
     "release",
     "queues",
     "everyday",
     "distant",
     "transactions",
+    "scenarios",
     "idle",
 )
-LONG_SECTIONS = ("soak", "groups")
+LONG_SECTIONS = ("soak", "groups", "region")
 
 _PAGE_SECTIONS = frozenset(DEFAULT_SECTIONS) - {"release"}
+_CONCURRENT_SECTIONS = ("scenarios", "idle")  # both mostly wait
 _PEERS_REPORT = "peers.md"
 
 
@@ -47,22 +52,38 @@ def main() -> int:
     options = _options()
     page_folder = ROOT / ("build/bench-smoke" if options.smoke else "bench")
     run_folder = ROOT / ("build/bench-smoke/run" if options.smoke else "build/bench")
+    is_whole_page = _PAGE_SECTIONS.issubset(options.sections)
+    if not is_whole_page:
+        run_folder /= "parts"  # out of reach of --resume, because a part may have fewer contenders or rounds
     try:
         if options.render:
-            _write_page(page_folder, records.load(page_folder / "results"))
-            return 0
-        results = _measure(options, run_folder)
-        if results.keys() >= _PAGE_SECTIONS:
-            publish(results, run_folder, page_folder)
-        elif results.keys() == {"idle"} and not options.smoke:
-            results["idle"].save(page_folder / "results", "idle")
-            _write_page(page_folder, records.load(page_folder / "results"))
+            results = records.load(page_folder / "results")
+            _write_page(page_folder, results)
         else:
-            print(f"\n{page.render_part(results)}\n\nThe raw results are in {run_folder}.")
+            results = _measure(options, run_folder)
+            if results.keys() >= _PAGE_SECTIONS:
+                publish(results, run_folder, page_folder)
+            elif results.keys() == {"idle"} and not (options.smoke or is_whole_page):
+                results["idle"].save(page_folder / "results", "idle")
+                _write_page(page_folder, records.load(page_folder / "results"))
+            else:
+                print(f"\n{page.render_part(results)}\n\nThe raw results are in {run_folder}.")
     except page.MixedResults as error:
         print(f"The page was not written: {error}.", file=sys.stderr)
         return 1
-    return int(results.keys() != set(options.sections))
+    failures = [f"{name}: it has no result" for name in options.sections if name not in results]
+    failures += [
+        f"{name}: {failure}"
+        for name, record in results.items()
+        for failure in checks.section_failures(name, record.data)
+    ]
+    if failures:
+        print("\nThe benchmark FAILED:", *failures, sep="\n  ", file=sys.stderr)
+        if is_whole_page:
+            print("Add --resume to measure only those sections again.", file=sys.stderr)
+    elif results.keys() >= _PAGE_SECTIONS and not options.smoke:
+        _print_readme_changes(results)
+    return int(bool(failures))
 
 
 def publish(results: Mapping[str, Record], run_folder: Path, page_folder: Path) -> None:
@@ -84,31 +105,67 @@ def _write_page(folder: Path, results: Mapping[str, Record]) -> None:
     print(f"Wrote {folder / 'README.md'}.")
 
 
+def _print_readme_changes(results: Mapping[str, Record]) -> None:
+    if lines := readme.outdated_lines((ROOT / "README.md").read_text("utf-8"), results):
+        print("\nUpdate these figures in README.md:", *lines, sep="\n")
+
+
 def _measure(options: argparse.Namespace, run_folder: Path) -> dict[str, Record]:
-    """Run each section and save its raw result at once. Return the results of those that did not fail."""
+    """Run each section and save its raw result at once. Return the results of those that ran to their end."""
     run_folder.mkdir(parents=True, exist_ok=True)
-    results = {}
-    for name in options.sections:
+    results = _reusable_results(options.sections, run_folder) if options.resume else {}
+
+    def measure(name: str) -> None:
         print(f"{name} ...", flush=True)
         commit, started_at = records.commit(), time.monotonic()
         try:
             data = _section(name, options, run_folder)()
         except (game.RunFailed, NotInstalled, CommandError) as error:
             print(f"{name} failed: {error}", file=sys.stderr, flush=True)
-            continue
-        took_s = round(time.monotonic() - started_at)
-        results[name] = Record(commit, records.machine(), options.smoke, took_s, data)
-        results[name].save(run_folder, name)
-        print(f"{name} took {took_s} s", flush=True)
+        except Exception:  # a bug in one section must not stop the others
+            print(f"{name} failed: {traceback.format_exc()}", file=sys.stderr, flush=True)
+        else:
+            took_s = round(time.monotonic() - started_at)
+            results[name] = Record(commit, records.machine(), options.smoke, took_s, data)
+            results[name].save(run_folder, name)
+            print(f"{name} took {took_s} s", flush=True)
+
+    pending = [name for name in options.sections if name not in results]
+    concurrent = _CONCURRENT_SECTIONS if set(pending).issuperset(_CONCURRENT_SECTIONS) else ()
+    for name in pending:
+        if name not in concurrent:
+            measure(name)
+    if concurrent:
+        with ThreadPoolExecutor() as pool:
+            background = pool.submit(measure, concurrent[0])
+            measure(concurrent[1])
+            background.result()
     return results
+
+
+def _reusable_results(sections: Sequence[str], run_folder: Path) -> dict[str, Record]:
+    """Return the saved results that come from this commit and machine, and that passed their checks."""
+    source = records.commit(), records.machine()
+    return {
+        name: record
+        for name, record in records.load(run_folder).items()
+        if name in sections
+        and (record.commit, record.machine) == source
+        and not checks.section_failures(name, record.data)
+    }
 
 
 def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callable[[], Raw]:
     plan = game.SMOKE if options.smoke else game.Plan()
     baseline_plan = measuring.SMOKE if options.smoke else measuring.Plan()
-    comparison = (
-        comparing.ComparisonOptions(jobs=1_000, rounds=1) if options.smoke else comparing.ComparisonOptions()
-    )
+    distant_plan = distant.SMOKE if options.smoke else distant.Plan()
+    # These three are smaller than their defaults, so that the whole page takes under half an hour.
+    comparison = comparing.ComparisonOptions(rounds=3)
+    transactions_plan = transactions.Plan(transactions=1_500)
+    idle_plan = idle.Plan() if options.sections == ["idle"] else idle.Plan(seconds=120)
+    if options.smoke:
+        comparison = comparing.ComparisonOptions(jobs=1_000, rounds=1)
+        transactions_plan, idle_plan = transactions.SMOKE, idle.SMOKE
     return {
         "baseline": lambda: runtime.run(lambda: measuring.compare(baseline_plan)),
         "load": lambda: game.load(plan),
@@ -120,13 +177,10 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
             lambda: comparing.compare(comparison, "make bench", run_folder / _PEERS_REPORT, is_appendix=True)
         ),
         "everyday": lambda: runtime.run(lambda: everyday.compare(_everyday_plan(options))),
-        "distant": lambda: runtime.run(
-            lambda: distant.compare(distant.SMOKE if options.smoke else distant.Plan())
-        ),
-        "transactions": lambda: runtime.run(
-            lambda: transactions.compare(transactions.SMOKE if options.smoke else transactions.Plan())
-        ),
-        "idle": lambda: runtime.run(lambda: idle.compare(idle.SMOKE if options.smoke else idle.Plan())),
+        "distant": lambda: runtime.run(lambda: distant.compare(distant_plan)),
+        "region": lambda: runtime.run(lambda: releases.compare(distant_plan.rounds, distant_plan.seconds)),
+        "transactions": lambda: runtime.run(lambda: transactions.compare(transactions_plan)),
+        "idle": lambda: runtime.run(lambda: idle.compare(idle_plan)),
         "soak": lambda: game.soak(plan),
         "groups": lambda: game.groups(plan),
     }[name]
@@ -149,6 +203,9 @@ def _options() -> argparse.Namespace:
     parser.add_argument("--release", metavar="PYTHON", help="the interpreter of a release to compare with")
     parser.add_argument("--smoke", action="store_true", help="run briefly and write to build/bench-smoke")
     parser.add_argument("--render", action="store_true", help="only write the page from the saved results")
+    parser.add_argument(
+        "--resume", action="store_true", help="keep the good sections of this commit's last run"
+    )
     keys = [contender.key for contender in CONTENDERS]
     group = parser.add_argument_group("options for the everyday section alone")
     group.add_argument("--only", nargs="+", choices=keys, metavar="NAME", help=f"any of {', '.join(keys)}")
@@ -166,6 +223,8 @@ def _options() -> argparse.Namespace:
         )
     if options.render and options.sections:
         parser.error("--render measures nothing, so it takes no sections")
+    if options.resume and (options.sections or options.render):
+        parser.error("--resume completes the whole page, so it takes no sections and no --render")
     if "release" in options.sections and not options.release:
         parser.error("the release section requires --release PYTHON")
     if options.release:

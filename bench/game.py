@@ -6,12 +6,12 @@ import json
 import os
 import subprocess
 import sys
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from bench import first_load, profile
+from bench import checks, first_load, profile
 from bench.databases import SQLITE, available_kinds, empty_database
 from bench.records import ROOT, Raw, git
 from codemojex.concurrency import runtime
@@ -19,9 +19,13 @@ from codemojex.swarm.options import SwarmOptions
 
 LATENCY_MS = 150
 GLOBAL_LIMIT = 30
-PLAYERS_PER_RATE = 4
-"""The ratio of players to guesses per second: on average, each player guesses every four seconds."""
+CAPACITY_SHARE = 0.5
+"""The share of the measured capacity at which latency is reported."""
 
+PLAYERS_PER_RATE = 3
+"""The ratio of players to guesses per second: on average, each player guesses every three seconds."""
+
+_OVERLOAD_PLAYERS_PER_RATE = 2  # the fewest players who can offer a rate within their rate limits
 _PRODUCTION_OPTIONS: Raw = {"limits": True, "latency-ms": LATENCY_MS, "daily": 0}
 _PRIVATE_CHAT_OPTIONS: Raw = _PRODUCTION_OPTIONS | {"groups": 0}
 
@@ -32,21 +36,23 @@ class RunFailed(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """The size of each run. The defaults fit `make bench` into about fifteen minutes.
+    """The size of each run.
 
     Attributes:
-        load_rate, soak_rate: the guesses per second in the summary's runs and in the soak test.
-        load_s: the length of the summary's runs. It must exceed the length of a game (about 48 s), so that the run
-            includes the cost of starting new games.
+        capacity_rates, capacity_s: the guesses per second that are offered in turn until the bot falls behind, and
+            for how long.
+        load_s: the length of a chat run below capacity. It must exceed the length of a game (about 36 s), so that the
+            run includes the cost of starting new games.
+        app_s: the same in the Mini App, whose players start at different points of a game.
         capped_s: the length of a run under a bot-wide limit. It must span several backoffs to show their cost.
         steady_rate, overload_rate: the rates at which two versions' latency and peak throughput are compared.
         overload_players: the number of players in the overload runs and in the CPU profile, which uses the same rate.
-        app_players, app_rate, app_s: the Mini App's connected players, their guesses per second, and the run's length.
     """
 
-    load_rate: int = 300
+    capacity_rates: Sequence[int] = (600, 1_200, 2_400, 4_800)
+    capacity_s: int = 15
     soak_rate: int = 500
-    load_s: int = 60
+    load_s: int = 45
     profile_s: int = 15
     scenario_s: int = 25
     capped_s: int = 60
@@ -60,15 +66,14 @@ class Plan:
     overload_players: int = 1_500
     soak_s: int = 600
     group_s: int = 300
-    app_players: int = 2_000
-    app_rate: int = 300
-    app_s: int = 30
+    app_s: int = 20
 
 
 SMOKE = Plan(
-    load_rate=30,
+    capacity_rates=(20,),
+    capacity_s=3,
     soak_rate=30,
-    load_s=3,
+    load_s=6,
     profile_s=5,
     scenario_s=8,
     capped_s=8,
@@ -82,9 +87,7 @@ SMOKE = Plan(
     overload_players=60,
     soak_s=6,
     group_s=8,
-    app_players=40,
-    app_rate=10,
-    app_s=3,
+    app_s=6,
 )
 
 
@@ -116,9 +119,8 @@ def swarm(options: Raw, database: str = SQLITE, python: str | None = None) -> Ra
 
 
 def load(plan: Plan) -> Raw:
-    """Measure latency under a steady load on each database, with production defaults."""
-    options = _typed_guess_options(plan.load_rate, plan.load_s)
-    return {"target": plan.load_rate, "runs": [swarm(options, database) for database in available_kinds()]}
+    """Measure the capacity in private chats with production defaults, and the latency at a share of it."""
+    return _at_share_of_capacity(_PRIVATE_CHAT_OPTIONS, plan, plan.load_s)
 
 
 def scenarios(plan: Plan) -> Raw:
@@ -137,17 +139,13 @@ def scenarios(plan: Plan) -> Raw:
 
 
 def miniapp(plan: Plan) -> Raw:
-    """Measure Mini App play on each database, and the size of the app's first page load."""
-    options = {"miniapp": True, "players": plan.app_players, "rate": plan.app_rate, "seconds": plan.app_s}
-    return {
-        "runs": [swarm(options, database) for database in available_kinds()],
-        "first_load": first_load.measure(),
-    }
+    """Measure the Mini App's capacity, its latency at a share of that, and the size of its first page load."""
+    return _at_share_of_capacity({"miniapp": True}, plan, plan.app_s) | {"first_load": first_load.measure()}
 
 
 def soak(plan: Plan) -> Raw:
     """Run a soak test near the peak rate for ten minutes."""
-    return {"runs": [swarm(_typed_guess_options(plan.soak_rate, plan.soak_s))]}
+    return {"runs": [swarm(_PRIVATE_CHAT_OPTIONS | _offer(plan.soak_rate, plan.soak_s))]}
 
 
 def groups(plan: Plan) -> Raw:
@@ -200,8 +198,27 @@ def cpu_profile(plan: Plan) -> Raw:
     }
 
 
-def _typed_guess_options(rate: int, seconds: int) -> Raw:
-    return _PRIVATE_CHAT_OPTIONS | {"rate": rate, "players": PLAYERS_PER_RATE * rate, "seconds": seconds}
+def _at_share_of_capacity(options: Raw, plan: Plan, seconds: int) -> Raw:
+    """On each database, overload the bot, and then offer it a share of the rate that it answered."""
+    overloads, runs = [], []
+    for database in available_kinds():
+        overloads.append(overload := _overload(options, plan, database))
+        rate = max(1, round(CAPACITY_SHARE * overload["report"]["rate_in_window"]))
+        runs.append(swarm(options | _offer(rate, seconds), database))
+    return {"overload": overloads, "runs": runs}
+
+
+def _overload(options: Raw, plan: Plan, database: str) -> Raw:
+    """Return the first run in which the bot falls behind, or else the one at the highest rate."""
+    for rate in plan.capacity_rates:
+        run = swarm(options | _offer(rate, plan.capacity_s, _OVERLOAD_PLAYERS_PER_RATE), database)
+        if not checks.kept_up(run):
+            break
+    return run
+
+
+def _offer(rate: int, seconds: int, players_per_rate: int = PLAYERS_PER_RATE) -> Raw:
+    return {"rate": rate, "players": players_per_rate * rate, "seconds": seconds}
 
 
 def _round_costs(costs: Mapping[str, float]) -> dict[str, float]:

@@ -56,7 +56,7 @@ def main() -> int:
 
 
 async def _bulk(source: Path, jobs: int, rounds: int) -> Raw:
-    """Return the runs in the same form as `distant.compare_peers`."""
+    """Return the runs in the same form as `distant.compare`."""
     release = replace(install(EMQ), env={"PYTHONPATH": str(source)})
     runs: dict[str, list[Raw]] = {}
     with tcp_server(Kind.VALKEY, native=True) as url:
@@ -81,7 +81,7 @@ async def _hosted(source: Path, plan: distant.Plan) -> Raw:
             one,
             replace(one, key=f"{one.key}-release", name=page.of_release(one.name), source=source),
         ]
-    return await distant.compare_peers(replace(plan, contenders=contenders))
+    return await distant.compare(replace(plan, contenders=contenders))
 
 
 if __name__ == "__main__":

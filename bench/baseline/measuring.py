@@ -27,7 +27,7 @@ _KEPT_REQUESTS = 10_000  # more than a quiet run makes
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """The size of each run. The defaults take about four minutes.
+    """The size of each run.
 
     Attributes:
         settle_s: the wait before the idle period, so that it excludes the work that follows startup.
@@ -36,13 +36,13 @@ class Plan:
     """
 
     settle_s: int = 3
-    idle_s: int = 20
-    quiet_s: int = 30
+    idle_s: int = 10
+    quiet_s: int = 20
     quiet_rate: int = 5
     quiet_players: int = 30
     peak_s: int = 12
     peak_rate: int = 2_000
-    peak_players: int = 2_000
+    peak_players: int = 1_500
 
 
 SMOKE = Plan(settle_s=0, idle_s=1, quiet_s=4, peak_s=4, peak_rate=30, peak_players=60)

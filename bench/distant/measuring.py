@@ -10,7 +10,6 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from bench.distant import releases
 from bench.everyday import roster
 from bench.everyday.measuring import Runner, empty_server, make_runner
 from bench.everyday.roster import Contender
@@ -88,11 +87,6 @@ class DistantRunner:
 
 
 async def compare(plan: Plan) -> Raw:
-    """Compare emq with its peers, and then with its earlier releases."""
-    return await compare_peers(plan) | {"releases": await releases.compare(plan.rounds, plan.seconds)}
-
-
-async def compare_peers(plan: Plan) -> Raw:
     """Install and measure the contenders, and return every run. A contender that fails is listed under "absent"."""
     rounds = Rounds()
     async with contextlib.AsyncExitStack() as stack:

@@ -51,16 +51,17 @@ class _Section:
 
 _SECTIONS = {
     "load": _Section(chat.load, chat.LOAD_TITLE, chat.headlines),
-    "baseline": _Section(baseline.section, baseline.TITLE, baseline.headlines),
+    "miniapp": _Section(miniapp.section, miniapp.TITLE, miniapp.headlines),
+    "baseline": _Section(baseline.section, baseline.TITLE),
     "scenarios": _Section(chat.scenarios, chat.SCENARIOS_TITLE),
     "soak": _Section(chat.soak),
     "groups": _Section(chat.groups),
-    "miniapp": _Section(miniapp.section, miniapp.TITLE, miniapp.headlines),
     "release": _Section(release.section),
     "profile": _Section(cpu.section, cpu.TITLE),
     "queues": _Section(queues.section, queues.TITLE, standings=queues.standings),
     "everyday": _Section(everyday.section, everyday.TITLE, standings=everyday.standings),
     "distant": _Section(distant.section, distant.TITLE, standings=distant.standings),
+    "region": _Section(distant.region),
     "transactions": _Section(transactions.section, transactions.TITLE, standings=transactions.standings),
     "idle": _Section(idle.section, idle.TITLE),
 }

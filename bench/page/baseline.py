@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 from bench.baseline.bots import AIOGRAM, OURS
-from bench.page import summary
 from bench.page.markdown import blocks, format_rate, table
-from bench.page.summary import Headline
 from bench.records import Raw
 
 TITLE = "## Compared with a minimal bot"
@@ -19,27 +17,13 @@ _ROWS = (
     ("Quiet: Bot API calls per guess", "quiet", "calls_per_guess", ".2f"),
     ("Quiet: Bot API calls until the result appears", "quiet", "calls_until_result", ".2f"),
     ("Quiet: memory, MiB", "quiet", "mib", ",.0f"),
-    ("Peak: CPU time per guess, ms", "near", "cpu_ms_per_guess", ".2f"),
-    ("Peak: memory, MiB", "near", "mib", ",.0f"),
+    ("Peak: guesses/s", "polling", "rate", ",.0f"),
+    ("Peak, Telegram nearby: guesses/s", "near", "rate", ",.0f"),
+    ("Peak, Telegram nearby: CPU time per guess, ms", "near", "cpu_ms_per_guess", ".2f"),
+    ("Peak, Telegram nearby: memory, MiB", "near", "mib", ",.0f"),
     ("Idle: share of a core", "quiet", "idle_cpu_share", ".2%"),
     ("Idle: wake-ups per second", "quiet", "idle_wakeups_per_s", ".1f"),
 )
-
-
-def headlines(data: Raw) -> list[Headline]:
-    """Return the peak rates."""
-
-    def against_aiogram(label: str, run: str) -> Headline:
-        ours, theirs = (data[run][name]["rate"] for name in (OURS, AIOGRAM))
-        return Headline(label, ours, comparison=f"{ours / theirs:.2f}× aiogram's {format_rate(theirs)}")
-
-    far = f"Chat: peak, Telegram {data['latency_ms']} ms away"
-    webhook_rate, polling_rate = (data[run][OURS]["rate"] for run in ("webhook", "polling"))
-    return [
-        against_aiogram(f"{far}, polling", "polling"),
-        Headline(f"{far}, webhook", webhook_rate, comparison=f"{webhook_rate / polling_rate:.2f}× polling"),
-        against_aiogram(f"Chat: peak, Telegram {data['near_latency_ms']} ms away, polling", "near"),
-    ]
 
 
 def section(data: Raw) -> str:
@@ -60,8 +44,8 @@ def section(data: Raw) -> str:
         f"In the quiet run, {plan['quiet_players']} players type {plan['quiet_rate']} guesses/s for "
         f"{plan['quiet_s']} s, with Telegram {latency_ms} ms away. Latency cannot fall below that round trip.\n"
         f"At the peak, {plan['peak_players']:,} players guess as fast as they are answered for {plan['peak_s']} s. "
-        f"The {summary.LINK} has those rates.\n"
-        f"At {data['near_latency_ms']} ms the CPU limits them, and the peak rows above come from that run. "
+        f"Both bots poll; with a webhook, ours answers {format_rate(data['webhook'][OURS]['rate'])} guesses/s.\n"
+        f"With Telegram nearby, at {data['near_latency_ms']} ms, only the CPU limits the rate. "
         f"At {latency_ms} ms, Telegram delivers at most {_POLL_SIZE * 1000 / latency_ms:,.0f} updates/s; "
         "see [Throughput limits](../docs/operating/scale.md#throughput-limits).",
     )

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bench.page import summary
-from bench.page.markdown import blocks, format_failure_warning, table
+from bench.page import capacity, summary
+from bench.page.markdown import blocks, table
 from bench.page.summary import Headline
 from bench.records import Raw
 
@@ -16,29 +16,29 @@ _COLUMNS = ("Scenario", "Seconds", "Answered/s", "p50, ms", "p99, ms", "429 resp
 
 
 def headlines(data: Raw) -> list[Headline]:
-    """Return the rate and latency on each database, from the "load" benchmark's results."""
-    return [
-        Headline(
-            f"Chat: {_label(run)}, {run['database']}",
-            run["report"]["rate_in_window"],
-            run["report"]["latencies"]["answer"],
-        )
-        for run in _load_runs(data)
-    ]
+    """Return the summary's rows for the "load" benchmark."""
+    return capacity.headlines("Chat", data)
 
 
 def load(data: Raw) -> str:
     """Render the section for the "load" benchmark."""
-    runs = _load_runs(data)
+    runs = data["runs"]
     options = runs[0]["options"]
     return blocks(
         LOAD_TITLE,
         f"The first rows of the {summary.LINK} are {options['seconds']} s of play in private chats, with a bot "
         f"process and a worker process.\nEvery Bot API request takes {options['latency-ms']} ms, "
-        f"the bot's rate limits are on, and Telegram enforces its per-chat limits.\n{_checks(runs)}",
+        f"the bot's rate limits are on, and Telegram enforces its per-chat limits.\n{capacity.verdict(data)}",
         "Where the median guess spends its time:",
         table(
             ("", "Until admitted, ms", "Until scored, ms", "Until confirmed as sent, ms"), map(_stages, runs)
+        ),
+        "### Overload in chats",
+        f"These runs of {data['overload'][0]['options']['seconds']} s measured the capacity. Updates wait at Telegram, "
+        "so the latency is that of the backlog. A guess is skipped if every player is waiting for a result.",
+        capacity.overload_table(
+            data,
+            {"Skipped": lambda run: run["report"]["held_back"], "Lost": lambda run: run["report"]["lost"]},
         ),
     )
 
@@ -46,24 +46,25 @@ def load(data: Raw) -> str:
 def scenarios(data: Raw) -> str:
     """Render the section for the "scenarios" benchmark."""
     runs = data["runs"]
-    return blocks(SCENARIOS_TITLE, table(_COLUMNS, map(_row, runs)), _checks(runs), _scenario_notes(runs))
+    return blocks(
+        SCENARIOS_TITLE, table(_COLUMNS, map(_row, runs)), capacity.verdict(data), _scenario_notes(runs)
+    )
 
 
 def soak(data: Raw) -> str:
     """Render the section for the "soak" benchmark."""
     runs = data["runs"]
     return blocks(
-        "## Sustained load", table(_COLUMNS, map(_row, runs)), _checks(runs), _memory(runs[0]["report"])
+        "## Sustained load",
+        table(_COLUMNS, map(_row, runs)),
+        capacity.verdict(data),
+        _memory(runs[0]["report"]),
     )
 
 
 def groups(data: Raw) -> str:
     """Render the section for the "groups" benchmark."""
-    return blocks("## A lively group", _group_activity(data["runs"]), _checks(data["runs"]))
-
-
-def _load_runs(data: Raw) -> list[Raw]:
-    return [run for run in data["runs"] if run["options"]["rate"] == data["target"]]
+    return blocks("## A lively group", _group_activity(data["runs"]), capacity.verdict(data))
 
 
 def _label(run: Raw) -> str:
@@ -88,15 +89,6 @@ def _row(run: Raw) -> list[str]:
         f"{calls['refused_share']:.1%}",
         f"{report['lost']:,}",
     ]
-
-
-def _checks(runs: Sequence[Raw]) -> str:
-    violations = sum(run["report"]["telegram"]["chat_violations"] for run in runs)
-    count = f"**{violations:,}** requests" if violations else "No request"
-    limits = f"{count} exceeded a per-chat limit."
-    return (
-        f"{limits} {format_failure_warning(runs) or 'Every guess was answered, and every audit was clean.'}"
-    )
 
 
 def _scenario_notes(runs: Sequence[Raw]) -> str:

@@ -48,19 +48,22 @@ def section(data: Raw) -> str:
         "mayu cannot connect with TLS.",
         table(("", "Enqueue, calls/s", "Empty tasks/s", "Busy tasks/s", "Idle pickup, ms"), rows),
         "A job costs an `emq.App` worker no round trip of its own: claims are made ahead, and completions go in "
-        "batches. A Django task waits for one, which records its start. Beyond that, the CPU limits its worker.",
+        "batches.\n"
+        "**The peers record no task start, but Django's results need one.** A Django task therefore waits for one "
+        "round trip before it runs. Beyond that, the CPU limits its worker.",
         *(f"**{name} is missing:** {reason}" for name, reason in data["absent"].items()),
-        _releases(data["releases"]),
     )
 
 
-def _releases(runs: Raw) -> str:
+def region(runs: Raw) -> str:
+    """Render the section for the "region" benchmark."""
     versions = list(next(iter(runs.values())))
     rows = [
         [workload, *(_cell(by_version[name]) for name in versions)] for workload, by_version in runs.items()
     ]
     return blocks(
-        f"With {releases.ROUND_TRIP_MS} ms, as to another region, `emq work` runs tasks of 50 ms at these rates. "
+        "### With a server in another region",
+        f"With a round trip of {releases.ROUND_TRIP_MS} ms, `emq work` runs tasks of 50 ms at these rates. "
         "The number of its connections at the end of the backlog is in brackets.",
         table(("Tasks per second", *versions), rows),
     )

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from bench.page import summary
-from bench.page.markdown import blocks, format_failure_warning, table
+from bench import checks
+from bench.page import capacity, summary
+from bench.page.markdown import blocks, table
 from bench.page.summary import Headline
 from bench.records import Raw
+from codemojex.miniapp.server import TIMEOUT_S
 
 TITLE = "## The Mini App"
 _COLUMNS = (
@@ -21,16 +23,8 @@ _COLUMNS = (
 
 
 def headlines(data: Raw) -> list[Headline]:
-    """Return the rate and latency on each database."""
-    return [
-        Headline(
-            f"Mini App: {run['options']['players']:,} players make "
-            f"{run['options']['rate']:,} guesses/s, {run['database']}",
-            run["report"]["rate_in_window"],
-            run["report"]["latencies"]["answer"],
-        )
-        for run in data["runs"]
-    ]
+    """Return the summary's rows for the "miniapp" benchmark."""
+    return capacity.headlines("Mini App", data)
 
 
 def section(data: Raw) -> str:
@@ -48,16 +42,29 @@ def section(data: Raw) -> str:
         f"About {endings:.0f} games end each second; the player then loads the stats and session, "
         "and starts the next game on a new stream. Players take no notes and ask for no reviews.",
         table(_COLUMNS, map(_row, runs)),
-        (format_failure_warning(runs) or "Every guess was answered, and every audit was clean.")
-        + f" The bot sent {sum(app['chat_messages'] for app in apps):,} chat messages.",
+        f"{capacity.verdict(data)} The bot sent {sum(app['chat_messages'] for app in apps):,} chat messages.",
         "The load is open-loop: latency runs from the moment a guess is due until its result arrives on the stream, "
         "so it includes any wait for a free player.\n"
         "Players connect over loopback, without a TLS proxy. CPU is the share of one core; the total includes the "
-        "simulated players and the servers.\n"
-        "As the total nears the machine's capacity, every round trip to PostgreSQL waits for a core. Reads fall behind "
-        "first, and are re-sent.",
+        "simulated players and the servers.",
         f"**First load.** The page, all its assets and one language are {first_load['bytes'] / 1000:,.1f} kB "
         f"compressed, in {first_load['files']} files.",
+        "### Overload in the Mini App",
+        f"These runs of {data['overload'][0]['options']['seconds']} s measured the capacity. An overloaded bot sheds "
+        f"load on purpose: a request that has waited {TIMEOUT_S:g} s gets status 503, and the client sends it again.\n"
+        "**Shed** counts the requests that still got 503 when the simulated player stopped retrying.",
+        capacity.overload_table(
+            data,
+            {
+                "Re-sent": lambda run: run["report"]["miniapp"]["resends"],
+                "Shed": checks.shed_requests,
+                "Lost": lambda run: run["report"]["lost"],
+            },
+        ),
+        "On PostgreSQL, reads such as the session and the stats fall behind first, because each of their statements "
+        "waits for the busy event loop, while guesses share theirs.\n"
+        "Most reads then time out, and players cannot start their next game. "
+        "The capacity is therefore a peak, which a longer overload would not sustain.",
     )
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from bench.game import CAPACITY_SHARE
 from bench.page.markdown import blocks, format_rate, table
 from bench.records import Raw
 
@@ -23,17 +24,16 @@ _MEASURES = {
 
 @dataclass(frozen=True, slots=True)
 class Headline:
-    """One row of the summary.
+    """One row of the summary: a run below capacity.
 
     Attributes:
-        rate: the guesses answered per second.
-        latency: the percentiles in milliseconds. A run at the peak rate has none, as they measure only its backlog.
+        capacity: the guesses answered per second under overload.
     """
 
     label: str
-    rate: float
-    latency: Raw | None = None
-    comparison: str = ""
+    capacity: float
+    options: Raw
+    report: Raw
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,6 +51,14 @@ class Standing:
     ours: Mapping[str, float]
     peers: Mapping[str, Mapping[str, float]]
 
+    def best_peer(self, measure: str) -> tuple[float, str]:
+        """Return the best result among the peers, and that peer's name."""
+        return _MEASURES[measure][1]((results[measure], name) for name, results in self.peers.items())
+
+    def loses(self, measure: str) -> bool:
+        """Return whether a peer's result is better than emq's."""
+        return _MEASURES[measure][1](self.ours[measure], self.best_peer(measure)[0]) != self.ours[measure]
+
 
 def section(headlines: Sequence[Headline], standings: Sequence[Standing]) -> str:
     """Render the summary, or an empty string if it has no rows."""
@@ -62,14 +70,21 @@ def _headlines(headlines: Sequence[Headline]) -> str:
     rows = [
         [
             line.label,
-            format_rate(line.rate),
-            *(f"{line.latency[key]:,.0f}" if line.latency else "" for key in ("p50", "p99")),
-            line.comparison,
+            format_rate(line.capacity),
+            *(f"{line.options[name]:,}" for name in ("players", "rate")),
+            format_rate(line.report["rate_in_window"]),
+            *(f"{line.report['latencies']['answer'][name]:,.0f}" for name in ("p50", "p99")),
         ]
         for line in headlines
     ]
-    columns = ("", "Per second", "p50, ms", "p99, ms", "Compared with")
-    return table(columns, rows) if rows else ""
+    if not rows:
+        return ""
+    return blocks(
+        "The game runs with its production defaults. Its **capacity** is the rate of guesses that it answers when "
+        f"offered more than it can handle.\nThe other columns come from the next run, at {CAPACITY_SHARE:.0%} of that "
+        "capacity.",
+        table(("", "Capacity/s", "Players", "Offered/s", "Answered/s", "p50, ms", "p99, ms"), rows),
+    )
 
 
 def _standings(standings: Sequence[Standing]) -> str:
@@ -89,8 +104,6 @@ def _standings(standings: Sequence[Standing]) -> str:
 def _ratio(standing: Standing, measure: str) -> str:
     if measure not in standing.ours:
         return ""
-    pick_best = _MEASURES[measure][1]
-    ours = standing.ours[measure]
-    best, peer = pick_best((results[measure], name) for name, results in standing.peers.items())
-    text = f"{ours / best:.2f}× {peer}"
-    return text if pick_best(ours, best) == ours else f"**{text}**"
+    best, peer = standing.best_peer(measure)
+    text = f"{standing.ours[measure] / best:.2f}× {peer}"
+    return f"**{text}**" if standing.loses(measure) else text

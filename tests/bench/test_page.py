@@ -23,30 +23,30 @@ def test_the_committed_page_matches_the_committed_results():
 
 def test_results_of_different_commits_cannot_share_a_page():
     with pytest.raises(page.MixedResults, match="def5678"):
-        page.render(RESULTS | {"load": dataclasses.replace(RESULTS["load"], commit="def5678")})
+        page.render(RESULTS | {"queues": dataclasses.replace(RESULTS["queues"], commit="def5678")})
 
 
 def test_a_smoke_run_is_flagged():
     assert "was a smoke run" not in page.render(RESULTS)
-    assert "was a smoke run" in page.render({"load": dataclasses.replace(RESULTS["load"], smoke=True)})
+    assert "was a smoke run" in page.render({"queues": dataclasses.replace(RESULTS["queues"], smoke=True)})
 
 
 def test_a_partial_run_prints_its_section_and_leaves_the_page_alone(tmp_path, monkeypatch, capsys):
     monkeypatch.setattr(command, "ROOT", tmp_path)
     monkeypatch.setattr(records, "commit", lambda: "abc1234")
-    monkeypatch.setattr(command.game, "load", lambda _: RESULTS["load"].data)
-    monkeypatch.setattr(sys, "argv", ["bench", "load"])
+    monkeypatch.setattr(command.game, "scenarios", lambda _: RESULTS["scenarios"].data)
+    monkeypatch.setattr(sys, "argv", ["bench", "scenarios"])
 
     assert command.main() == 0
 
-    assert page.render_part({"load": RESULTS["load"]}) in capsys.readouterr().out
+    assert page.render_part({"scenarios": RESULTS["scenarios"]}) in capsys.readouterr().out
     assert not (tmp_path / "bench").exists()
 
 
 def test_publishing_removes_the_results_of_earlier_runs(tmp_path):
     (tmp_path / "results").mkdir()
     (tmp_path / "peers.md").touch()
-    dataclasses.replace(RESULTS["load"], commit="def5678").save(tmp_path / "results", "soak")
+    dataclasses.replace(RESULTS["scenarios"], commit="def5678").save(tmp_path / "results", "soak")
 
     command.publish(RESULTS, tmp_path, tmp_path)
 

@@ -1,0 +1,53 @@
+"""Render the lines of the project's README that quote the benchmarks."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from bench.baseline.bots import AIOGRAM, OURS
+from bench.page import distant, queues
+from bench.page.markdown import format_rate
+from bench.page.summary import Standing
+from bench.records import Raw, Record
+
+_HOSTED_ROWS = {
+    "Hosted: empty `def` tasks/s": "drain",
+    "Hosted: tasks that wait 10 ms and enqueue, per second": "busy",
+    "Hosted: blocking enqueues/s": "enqueue",
+    "Hosted: idle pickup, ms": "pickup_ms",
+}
+_BULK_ROWS = {"Loopback: bulk enqueue, tasks/s": "enqueue", "Loopback: empty `async def` tasks/s": "drain"}
+
+
+def outdated_lines(readme: str, records: Mapping[str, Record]) -> list[str]:
+    """Return the lines that follow from these results, but that ``readme`` lacks."""
+    hosted_app, typed_tasks = (
+        distant.standings(records["distant"].data)[0],
+        queues.standings(records["queues"].data)[1],
+    )
+    lines = [
+        *(_game(records["load"].data, records["baseline"].data) if "load" in records else ()),
+        *(_row(label, hosted_app, measure) for label, measure in _HOSTED_ROWS.items()),
+        *(_row(label, typed_tasks, measure) for label, measure in _BULK_ROWS.items()),
+    ]
+    return [line for line in lines if line not in readme]
+
+
+def _game(load: Raw, baseline: Raw) -> list[str]:
+    overload, run = load["overload"][0], load["runs"][0]
+    ours, theirs = (baseline["polling"][name]["rate"] for name in (OURS, AIOGRAM))
+    return [
+        f"with production defaults, {run['database']} and a simulated Telegram {run['options']['latency-ms']} ms away, "
+        f"the bot's capacity is about {round(overload['report']['rate_in_window'], -1):,.0f} guesses a second.",
+        f"At half of that, the median answer takes {run['report']['latencies']['answer']['p50']:,.0f} ms. "
+        f"Its peak is {ours / theirs:.1f} times that of a minimal aiogram bot that stores nothing.",
+    ]
+
+
+def _row(label: str, standing: Standing, measure: str) -> str:
+    best, _ = standing.best_peer(measure)
+    ours, theirs = (
+        f"{value:.1f}" if measure == "pickup_ms" else format_rate(value)
+        for value in (standing.ours[measure], best)
+    )
+    return f"| {label} | {f'**{ours}**' if standing.loses(measure) else ours} | {theirs} |"

@@ -1,0 +1,46 @@
+"""The README's figures and comparisons agree with the benchmarks' committed results."""
+
+from __future__ import annotations
+
+import pytest
+
+from bench import records
+from bench.page import readme
+from bench.page.markdown import medians
+from bench.records import ROOT
+
+pytestmark = pytest.mark.slow
+
+README = (ROOT / "README.md").read_text("utf-8")
+RESULTS = records.load(ROOT / "bench/results")
+APP, DJANGO = "emq.App", "emq's Django backend"
+
+# The README's words, the section and measures that they rest on, and whose results must be above whose.
+COMPARISONS = [
+    ("faster than dramatiq, huey and Celery", "distant", "drain busy", [APP], ["dramatiq", "huey", "Celery"]),
+    ("at single enqueues", "distant", "enqueue", ["huey"], [APP]),
+    ("and pickups", "distant", "pickup_ms", [APP], ["huey"]),
+    ("uses more memory than huey", "everyday", "mib", [APP], ["huey"]),
+    ("is faster than django-tasks-db", "everyday", "enqueue drain", [DJANGO], ["django-tasks-db"]),
+    ("slower than dramatiq and huey", "distant", "drain busy", ["dramatiq", "huey"], [DJANGO]),
+    ("mayu runs single tasks faster", "everyday", "drain", ["mayu"], [APP]),
+    ("Oban commits jobs faster", "transactions", "enqueue", ["Oban"], ["emq's outbox"]),
+]  # fmt: skip
+
+
+def test_the_readme_quotes_the_results():
+    assert readme.outdated_lines(README, RESULTS) == []
+
+
+@pytest.mark.parametrize("edit", [("tasks/s | ", "tasks/s | 1"), ("pickup, ms | ", "pickup, ms | 1")])
+def test_a_changed_figure_is_noticed(edit):
+    assert readme.outdated_lines(README.replace(*edit), RESULTS)
+
+
+@pytest.mark.parametrize(("words", "section", "measures", "higher", "lower"), COMPARISONS)
+def test_the_results_support_a_comparison(words, section, measures, higher, lower):
+    results = medians(RESULTS[section].data["runs"])
+
+    assert words in README
+    for measure in measures.split():
+        assert min(results[name][measure] for name in higher) > max(results[name][measure] for name in lower)
