@@ -14,7 +14,7 @@ from typing import Literal, NamedTuple, TypeAlias
 
 from ..connection.resp import checked, is_error
 from ..errors import Gone
-from ..ids import parse
+from ..ids import gate, is_valid, parse
 from ..keys import Keyspace
 from ..scripts import script
 from ..support.digits import read_number
@@ -26,6 +26,7 @@ NO_TASK = "(no task)"
 """Stands for the task of a raw payload."""
 
 STEP_JOBS = 250
+STEP_SETS = 100
 
 MAX_GROUPS = 10_000
 """The most tasks, and the most kinds of error, that a count keeps."""
@@ -130,6 +131,28 @@ class Search:
             for id, (call, reason, died, state) in zip(ids, rows, strict=True)
         ]
 
+    async def each_label(self, ids: Sequence[str]) -> AsyncIterator[Label]:
+        """Like :meth:`labels`, but read one step at a time."""
+        for start in range(0, len(ids), STEP_JOBS):
+            for job in await self.labels(ids[start : start + STEP_JOBS]):
+                yield job
+
+    async def scan(self, *sets: str) -> set[str]:
+        """Return the ids in some sorted sets. Unlike paging by rank, a scan skips nothing when other members leave."""
+        ids, cursors = set[str](), [(name, b"0") for name in sets]
+        while step := cursors[-STEP_SETS:]:
+            del cursors[-STEP_SETS:]
+            replies = await self._queue.conn.pipeline([("ZSCAN", *at, "COUNT", STEP_JOBS) for at in step])
+            for (name, _), (cursor, words) in zip(step, map(checked, replies), strict=True):
+                ids.update(filter(is_valid, map(_text, words[::2])))
+                if cursor != b"0":
+                    cursors.append((name, cursor))
+        return ids
+
+    async def waiting_ids(self) -> set[str]:
+        """Return the ids of all pending jobs, including those in lanes."""
+        return await self.scan(self._keys.pending, *map(self._keys.lane, await self._queue.lanes.groups()))
+
     async def browse_ids(
         self, state: ListedState, selection: Selection | None, limit: int, before: str = ""
     ) -> dict[str, int | None]:
@@ -138,6 +161,15 @@ class Search:
         if selection is None:
             return await admin.browse_ids(state, limit, before=before)
         found: dict[str, int | None] = {}
+        before = before and gate(before)
+        if state == "pending":  # paging would read every lane in each step
+            ids = [id for id in await self.waiting_ids() if not before or id < before]
+            async for job in self.each_label(sorted(ids, reverse=True)):
+                if job in selection:
+                    found[job.id] = None
+                if len(found) == limit:
+                    break
+            return found
         page = await admin.browse_ids(state, STEP_JOBS, before=before)
         while page:
             ids = list(page)

@@ -8,22 +8,20 @@ from collections.abc import Sequence
 from difflib import get_close_matches
 from typing import NamedTuple
 
-from ..connection.resp import checked
-from ..ids import is_valid
 from ..keys import Keyspace
 from ..scripts import script
 from .batches import Progress
 from .flow_signals import deliver_signals
 from .jobs import Queue
-from .search import STEP_JOBS, Search
+from .search import Search
 
 REMOVAL_LIMITS = (
-    "Running jobs and an outbox's unsent rows are kept. "
+    "Running jobs and an outbox's unsent rows are kept. A parent that requires a removed job fails. "
     "If the server loses its data before an outbox's next check, the outbox restores the removed jobs."
 )
 
 STEP_CHANGES = 100
-"""The most jobs that one script changes, and the most sets that one round trip scans."""
+"""The most jobs that one script changes."""
 
 RETURN_WAIT_S = 0.5
 """How long a worker is given to return a job whose task it does not know."""
@@ -62,18 +60,15 @@ async def find(queue: Queue, task: str) -> TaskJobs:
     The ids of all tasks are read first. That is quick, so a job that moves between states is unlikely to be missed.
     The schedule is read twice, because a job can leave it and return.
     """
-    k = Keyspace(queue.name)
-    ids = await _scan(queue, [k.schedule])
-    ids |= await _scan(queue, [k.pending, *map(k.lane, await queue.lanes.groups())])
-    for source in (k.active, k.schedule):
-        ids |= await _scan(queue, [source])
-    by_state, other_tasks, ordered = defaultdict[str, list[str]](list), set[str](), sorted(ids)
-    for start in range(0, len(ordered), STEP_JOBS):
-        for job in await Search(queue).labels(ordered[start : start + STEP_JOBS]):
-            if job.task == task:
-                by_state[job.state].append(job.id)
-            elif job.state:
-                other_tasks.add(job.task)
+    k, search = Keyspace(queue.name), Search(queue)
+    ids = await search.scan(k.schedule) | await search.waiting_ids()
+    ids |= await search.scan(k.active) | await search.scan(k.schedule)
+    by_state, other_tasks = defaultdict[str, list[str]](list), set[str]()
+    async for job in search.each_label(sorted(ids)):
+        if job.task == task:
+            by_state[job.state].append(job.id)
+        elif job.state:
+            other_tasks.add(job.task)
     similar = [] if by_state else get_close_matches(task, other_tasks, cutoff=0)
     return TaskJobs(*(by_state[state] for state in ("pending", "retrying", "scheduled", "active")), similar)
 
@@ -110,16 +105,3 @@ async def _run_in_steps(
         verdicts += reply
         progress(done_count := done_count + reply.count(_DONE))
     return verdicts
-
-
-async def _scan(queue: Queue, sets: Sequence[str]) -> set[str]:
-    """Return the ids in some sorted sets. Unlike paging by rank, a scan skips nothing when other members leave."""
-    ids, cursors = set[str](), [(name, b"0") for name in sets]
-    while step := cursors[-STEP_CHANGES:]:
-        del cursors[-STEP_CHANGES:]
-        replies = await queue.conn.pipeline([("ZSCAN", *position, "COUNT", STEP_JOBS) for position in step])
-        for (name, _), (cursor, words) in zip(step, map(checked, replies), strict=True):
-            ids.update(filter(is_valid, (id.decode(errors="replace") for id in words[::2])))
-            if cursor != b"0":
-                cursors.append((name, cursor))
-    return ids

@@ -89,7 +89,7 @@ def task_actions(task: str, jobs: TaskJobs) -> Html:
         "div",
         tag("span", jobs.summary()),
         form("Retry", "retry-task", jobs.retrying, "now? Delayed jobs keep their times.", "good"),
-        form("Remove", "remove-task", due, f"permanently, but no delayed job? {REMOVAL_LIMITS}", "bad"),
+        form("Remove", "remove-task", due, f"permanently? Delayed jobs stay. {REMOVAL_LIMITS}", "bad"),
         form("Remove all", "remove-task", every, f"permanently? {REMOVAL_LIMITS}", "bad", delayed="1"),
         class_="pager",
     )

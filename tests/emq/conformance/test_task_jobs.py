@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 import pytest
 
 import emq
 from emq.keys import Keyspace
 from emq.queue import task_jobs
+from emq.queue.search import Search
 from tests.emq.control.console import call
 from tests.emq.lanes.consistency import find_inconsistencies
 
@@ -19,8 +22,9 @@ WEEK_MS = 7 * 86_400_000
 
 @pytest.fixture(autouse=True)
 def small_steps(monkeypatch):
-    for name, value in {"STEP_JOBS": 2, "STEP_CHANGES": 2, "RETURN_WAIT_S": 0}.items():
-        monkeypatch.setattr(task_jobs, name, value)
+    for name in ("search.STEP_JOBS", "search.STEP_SETS", "task_jobs.STEP_CHANGES"):
+        monkeypatch.setattr(f"emq.queue.{name}", 2)
+    monkeypatch.setattr(task_jobs, "RETURN_WAIT_S", 0)
 
 
 async def start(jobs, payload=MAIL):
@@ -108,6 +112,23 @@ async def test_a_job_of_an_unknown_task_is_removed_when_its_worker_returns_it(jo
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(type(jobs.conn), "run", staticmethod(run_and_return_the_job))
         assert await task_jobs.remove(jobs, found.removable(delayed=False)) == (1, 0)
+
+
+@pytest.mark.parametrize("direction", ["into the schedule", "out of the schedule"])
+async def test_a_job_that_moves_during_the_search_is_found(jobs, monkeypatch, direction):
+    claim, read_waiting = await start(jobs), Search.waiting_ids
+    defer = partial(jobs.defer, claim.id, claim.token, delay_ms=0, wait_ms=WEEK_MS)
+    if direction == "out of the schedule":
+        await defer()
+
+    async def read_and_move(self):
+        ids = await read_waiting(self)
+        await (defer() if direction == "into the schedule" else jobs.promote())
+        return ids
+
+    monkeypatch.setattr(Search, "waiting_ids", read_and_move)
+
+    assert await remove_mail(jobs) == (1, 0)
 
 
 async def test_removal_frees_keys_but_not_ids(jobs):

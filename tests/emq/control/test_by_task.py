@@ -186,6 +186,20 @@ async def test_browse_by_task_finds_jobs_beyond_the_first_step(emq_, jobs, state
     assert [id for id in ids if id in page.body] == ids[:2]
 
 
+async def test_browse_by_task_pages_through_lanes(emq_, jobs):
+    ids = emq.mint_many("JOB", 6)
+    await jobs.enqueue(ids[0], call("mail"))
+    await jobs.lanes.enqueue_many(
+        [(emq.group("CUS", n), ids[n], call("mail" if n % 2 else "x")) for n in range(1, 6)]
+    )
+
+    first = lines(await emq_("browse", "--task", "mail", "-n", "2", "--json"))
+    rest = lines(await emq_("browse", "--task", "mail", "--before", ids[3], "--json"))
+
+    assert [job["id"] for job in first + rest] == [ids[5], ids[3], ids[1], ids[0]]
+    await emq_("browse", "--task", "mail", "--before", "nonsense", code=1)
+
+
 async def test_browse_by_task_continues_when_jobs_leave_the_schedule(jobs, monkeypatch):
     ids = emq.mint_many("JOB", 5)
     for hours, (id, task) in enumerate(zip(ids, ["mail"] + ["other"] * 4, strict=True), 1):
