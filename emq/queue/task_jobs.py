@@ -70,7 +70,9 @@ async def find(queue: Queue, task: str) -> TaskJobs:
         elif job.state:
             other_tasks.add(job.task)
     similar = [] if by_state else get_close_matches(task, other_tasks, cutoff=0)
-    return TaskJobs(*(by_state[state] for state in ("pending", "retrying", "scheduled", "active")), similar)
+    return TaskJobs(
+        by_state["pending"], by_state["retrying"], by_state["scheduled"], by_state["active"], similar
+    )
 
 
 async def remove(queue: Queue, ids: Sequence[str], progress: Progress = lambda _: None) -> tuple[int, int]:
