@@ -30,6 +30,7 @@ LANE_SUFFIX = ":pending"
 _QUEUE_NAME = f"[A-Za-z0-9._-]{{1,{QUEUE_CHARS}}}"
 _is_queue_name = re.compile(_QUEUE_NAME).fullmatch
 _match_queue_key = re.compile(rb"emq:\{(%b)\}:" % _QUEUE_NAME.encode()).match
+_match_wake_key = re.compile(rb"\{emq\}:outbox:(%b)" % _QUEUE_NAME.encode()).fullmatch
 
 QUEUE_KEYS_PATTERN = "emq:{*}:[^j]*"
 """Matches the keys of all queues, except the per-job keys, which are too numerous to return, and the journal,
@@ -124,9 +125,14 @@ class Keyspace:
         return f"{self.base}metrics:{name}"
 
 
-def queue_name_from_key(key: bytes) -> str | None:
-    """Return the name of the queue that a key belongs to, or ``None``."""
-    match = _match_queue_key(key)
+def wake_key(queue: str) -> str:
+    """Return the list that wakes a relay for a queue's rows. All are in one slot, so that one command waits for any."""
+    return f"{SHARED_BASE}outbox:{queue}"
+
+
+def queue_name_from_key(key: bytes, *, wakes: bool = False) -> str | None:
+    """Return the name of the queue that a key belongs to, or ``None``. With ``wakes``, its `wake_key` does too."""
+    match = _match_queue_key(key) or (_match_wake_key(key) if wakes else None)
     return None if match is None or match[1] == b"emq" else match[1].decode()
 
 

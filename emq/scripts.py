@@ -14,6 +14,7 @@ from pathlib import Path
 NATIVE_COMMANDS = {"extend_lock": "EMQ.EXTEND", "extend_locks": "EMQ.EXTENDS"}
 """Maps scripts to their equivalents in native/emq.c, which have the same keys, arguments and replies."""
 
+_READING_SCRIPTS = ("backlog", "counts", "labels", "preview", "state")
 _INCLUDE_LINE = re.compile(r"^ *-- include: ([a-z_]+)$", re.MULTILINE)
 
 
@@ -52,7 +53,7 @@ def script(name: str) -> Script:
 
 def only_reads(candidate: Script) -> bool:
     """Return whether a script is known to change nothing. An application's own script may have any name."""
-    return candidate.name in ("counts", "labels", "preview", "state") and candidate is script(candidate.name)
+    return candidate.name in _READING_SCRIPTS and candidate is script(candidate.name)
 
 
 def _expand_includes(path: Path) -> str:

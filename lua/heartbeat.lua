@@ -1,16 +1,19 @@
 --[[
 heartbeat: record a worker's state and its latest runs, and renew its declarations if they are still in force.
+The first heartbeat of each minute that finds waiting jobs also records their number.
 
 An entry is four values. `ended` and `failed` are ms before now, which are stored as server times.
 
   'task', name, 'ended duration outcome id', 'failed counts'  add to the task's counts of this hour; failed may be '-'
+  'jobs', name, 'completed failed dead', 'jobs runs'          add to its counts of this minute, and to its streak
+  'unknown', name, id, ''                                     note a job of the task that the worker could not run
   'repeat', name, 'ended duration outcome id', ''             set the repeat's last run
   'GET', key, ms, value                                       expect this value, and then renew the key for ms
   'HGET' or 'SCARD', key, field, value                        expect this reply, or '' for none
   'ZSCORE', key, member, ''                                   expect this member
 
 Counts are pairs of an index and a number, all joined by spaces; see emq/monitoring/journal.py. Each is stored as
-' index:number'. A key omits the base.
+' index:number'. A streak is the failures since the task's last success. A key omits the base.
 
 KEYS   1 workers    hash    worker -> its latest batch number and its state
        2 base       string  emq:{q}:
@@ -20,7 +23,24 @@ ARGV   1 worker     string  the worker's id
        then kind, name, first, second  for each entry
 BUILT  journal:seen zset    worker -> its latest heartbeat, server ms
        journal:runs:<hour> hash task -> its last run, the time of its last failure, and its counts
+       journal:jobs:<minute> hash outcome and task -> the number of jobs
+       journal:streaks hash task -> when its streak began, and its numbers of jobs and runs
+       journal:unknown hash task -> a job that waits for a worker that can run it
+       journal:backlog list the minute, the due jobs and the finished jobs, newest first
+       job:<noted>  hash    whether such a job still waits
        repeat:<name> hash   `run`
+       pending      zset    waiting jobs without a lane
+       meta         hash    `paused` and `rate`
+       taken        string  permits in use, if the queue has a rate limit
+       groups       set     groups whose lane has jobs
+       ring         list    groups that can be served
+       g:<group>:pending zset a lane
+       paused       set     paused groups
+       resting      zset    rate-limited groups
+       gordered     hash    ordered group -> the scheduled job that blocks its lane
+       schedule     zset    job id -> due time
+       metrics:completed hash the count
+       metrics:failed hash the count
        <name>       any     the key of an expectation
 REPLY  1                    every expectation holds
        0                    one does not, or the worker had stopped
@@ -32,7 +52,7 @@ local worker, state, batch = ARGV[1], ARGV[2], ARGV[3]
 -- include: number
 
 local MINUTE_MS, HOUR_MS = 60000, 3600000
-local MAX_WORKERS, MAX_TASKS = 1000, 1000
+local MAX_WORKERS, MAX_TASKS, MAX_SAMPLES = 1000, 1000, 30
 
 if not whole(batch) or #ARGV % 4 ~= 3 then
   return redis.error_reply('EMQARG batch must be a whole number, and each entry must have four values')
@@ -43,7 +63,7 @@ if last_state == '' then
 end
 -- include: clock
 
-local hour = digits(math.floor(now / HOUR_MS))
+local hour, minute = digits(math.floor(now / HOUR_MS)), digits(math.floor(now / MINUTE_MS))
 local seen, runs = base .. 'journal:seen', base .. 'journal:runs:' .. hour
 
 -- A server that is out of memory rejects a script only if its first write may allocate memory, and PEXPIRE does not.
@@ -98,6 +118,52 @@ local function add_runs(task, run, report)
   end
 end
 
+local function set_bounded(key, task, value)
+  if redis.call('HSET', key, task, value) == 1 and redis.call('HLEN', key) > MAX_TASKS then
+    redis.call('HDEL', key, task)
+  end
+  redis.call('PEXPIRE', key, 25 * HOUR_MS)
+end
+
+local jobs, streaks, jobs_size = base .. 'journal:jobs:' .. minute, base .. 'journal:streaks', nil
+
+local function add_jobs(task, counts, streak)
+  jobs_size = jobs_size or redis.call('HLEN', jobs)
+  local next_count = string.gmatch(counts, '%d+')
+  for _, outcome in ipairs({ 'completed ', 'failed ', 'dead ' }) do
+    local count = next_count()
+    if count ~= '0' then
+      redis.call('HINCRBY', jobs, outcome .. (jobs_size < 3 * MAX_TASKS and task or '(other)'), count)
+    end
+  end
+  local new_jobs, new_runs = string.match(streak, '(%d+) (%d+)')
+  if new_runs == '0' then
+    redis.call('HDEL', streaks, task)
+    return
+  end
+  local continued = string.sub(counts, 1, 2) == '0 ' and redis.call('HGET', streaks, task)
+  local since, old_jobs, old_runs = string.match(continued or digits(now) .. ' 0 0', '(%d+) (%d+) (%d+)')
+  set_bounded(streaks, task, since .. ' ' .. digits(old_jobs + new_jobs) .. ' ' .. digits(old_runs + new_runs))
+end
+
+-- Keep the job that was noted first, because it has waited longest.
+local function note_unknown(task, id)
+  local key = base .. 'journal:unknown'
+  local noted = redis.call('HGET', key, task)
+  local job = noted and redis.call('HMGET', base .. 'job:' .. noted, 'waited', 'state')
+  set_bounded(key, task, job and job[1] and job[2] ~= 'dead' and noted or id)
+end
+
+local function sample_backlog()
+  local key = base .. 'journal:backlog'
+  if string.match(redis.call('LINDEX', key, 0) or '', '^%d+') ~= minute then
+    -- include: count_backlog
+    redis.call('LPUSH', key, minute .. ' ' .. digits((count_backlog())) .. ' ' .. digits(count_finished()))
+    redis.call('LTRIM', key, 0, MAX_SAMPLES - 1)
+    redis.call('PEXPIRE', key, MAX_SAMPLES * MINUTE_MS)
+  end
+end
+
 local function set_last_run(name, run)
   local record = base .. 'repeat:' .. name
   if redis.pcall('HEXISTS', record, 'template') == 1 then
@@ -116,16 +182,22 @@ local function holds(command, key, field, value)
   return tonumber(redis.pcall('ZSCORE', key, field) or '') ~= nil
 end
 
+local RECORDERS = { task = add_runs, jobs = add_jobs, unknown = note_unknown, ['repeat'] = set_last_run }
+
 local all_hold = true
 for i = 4, #ARGV, 4 do
   local kind, name, first, second = unpack(ARGV, i, i + 3)
-  if kind ~= 'task' and kind ~= 'repeat' then
+  if not RECORDERS[kind] then
     all_hold = holds(kind, base .. name, first, second) and all_hold
-  elseif is_new and kind == 'task' then
-    add_runs(name, first, second)
   elseif is_new then
-    set_last_run(name, first)
+    RECORDERS[kind](name, first, second)
   end
+end
+if jobs_size then
+  redis.call('PEXPIRE', jobs, 10 * MINUTE_MS)
+end
+if redis.call('EXISTS', base .. 'pending', base .. 'groups', base .. 'ring') > 0 then
+  pcall(sample_backlog) -- a damaged lane must not stop the heartbeat
 end
 if all_hold then
   return 1

@@ -15,7 +15,7 @@ local pending, base = KEYS[1], KEYS[2]
 local COMMANDS = {
   [0] = 'time',
   'decr del exists get hgetall hkeys hlen hrandfield llen lpop persist pttl scan scard smembers type unlink zcard',
-  'hdel hexists hget hmget hscan lindex lpos lpush pexpire publish rpush sadd set sismember smismember srem '
+  'hdel hexists hget hmget hscan lindex lpos lpush pexpire publish rpush sadd set sismember smismember srem sscan '
     .. 'zmscore zrem zscore',
   'hincrby hset hsetnx lrange lrem ltrim zadd zrange zrangebylex zrangebyscore zremrangebyrank zremrangebyscore',
 }

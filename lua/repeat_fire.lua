@@ -63,6 +63,9 @@ if not payload then
 end
 if exclusive and is_unfinished(base, record[4]) then
   redis.call('ZADD', times, following, name)
+  if not is_extra then
+    redis.call('HSET', base .. 'repeat:' .. name, 'blocker', record[4])
+  end
   return 2
 end
 -- This write is a no-op that checks permissions. A caller that cannot update the due time would otherwise add a job on

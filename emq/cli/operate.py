@@ -14,7 +14,7 @@ from ..connection.connector import Connector
 from ..errors import EmqError, Gone, WrongState
 from ..keys import Keyspace
 from ..monitoring.display import describe_lane, format_count, lane_name, text
-from ..monitoring.status import describe_extra_run
+from ..monitoring.fleet import describe_extra_run
 from ..queue import task_jobs
 from ..queue.admin import Admin
 from ..queue.dead_letters import DeadLetters

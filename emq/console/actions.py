@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from ..errors import Gone, WrongState
 from ..monitoring.display import format_count, lane_name, text
-from ..monitoring.status import describe_extra_run
+from ..monitoring.fleet import describe_extra_run
 from ..monitoring.work_names import work_name
 from ..queue import task_jobs
 from ..queue.flow_children import dead_children

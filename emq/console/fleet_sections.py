@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from itertools import groupby
 from operator import itemgetter
 
+from ..monitoring.fleet import ranked_tasks, ranked_workers
 from ..monitoring.journal import read_last_runs
 from ..monitoring.metrics import Metric, fleet_metrics, of_queue
 from ..monitoring.previews import Previews
-from ..monitoring.status import ranked_tasks, ranked_workers
 from ..monitoring.work_names import work_name
 from ..queue.jobs import Queue
 from . import pages

@@ -12,8 +12,8 @@ from operator import attrgetter
 from ..connection.connector import Connector
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..errors import EmqError, NotSent, ServerRefused, reason_of
-from ..monitoring.journal import queues_with_workers
-from ..monitoring.status import Snapshot, take_snapshot
+from ..monitoring.facts import Snapshot, take_snapshot
+from ..monitoring.journal import watched_queues
 from ..queue.jobs import Queue
 from ..results import Counts
 from .markup import Points
@@ -120,7 +120,7 @@ class History:
     async def _discover(self, conn: Connector) -> None:
         started_at = time.monotonic()
         all_names = [name async for name in conn.queues()]
-        self._unused_names = sorted((await queues_with_workers(conn)).difference(all_names))[:MAX_QUEUES]
+        self._unused_names = sorted((await watched_queues(conn)).difference(all_names))[:MAX_QUEUES]
         self._next_discovery_at = time.monotonic() + _SCAN_PAUSE_FACTOR * (time.monotonic() - started_at)
         sampled_names = sorted(all_names)[:MAX_QUEUES]
         self.more = len(all_names) - len(sampled_names)

@@ -7,9 +7,11 @@ from urllib.parse import urlencode
 
 from ..ids import is_valid
 from ..monitoring.display import task_label
+from ..monitoring.facts import Snapshot
+from ..monitoring.fleet import read_starts
 from ..monitoring.journal import read_last_runs, read_tasks
 from ..monitoring.previews import PAGE_LOG_BYTES, Previews
-from ..monitoring.status import Snapshot, Status, read_starts
+from ..monitoring.status import Status
 from ..queue import task_jobs
 from ..queue.declarations import tasks_of_lanes
 from ..queue.jobs import Queue

@@ -14,8 +14,8 @@ from ..queue.repeats import Repeat
 from ..queue.search import NO_TASK
 from ..queue.views import Rate
 from ..support.escaping import printable as printable
-from .diagnosis import OVERDUE_AFTER_MS
 from .journal import Run, WorkerRow
+from .thresholds import OVERDUE_MS
 
 
 def format_count(count: int, noun: str) -> str:
@@ -92,7 +92,7 @@ def format_ago(ms: int | None) -> str:
 
 def is_overdue(due_ms: int) -> bool:
     """Return whether any worker should have fired a repeat by now."""
-    return time.time() * 1_000 - due_ms > OVERDUE_AFTER_MS
+    return time.time() * 1_000 - due_ms > OVERDUE_MS
 
 
 def format_due(due_ms: int) -> str:

@@ -25,6 +25,7 @@ from ..queue.admin import parse_scores
 from ..queue.jobs import Queue
 from ..scripts import script
 
+MINUTE_MS = 60_000
 HOUR_MS = 3_600_000
 
 SILENT_AFTER_MS = 45_000
@@ -61,12 +62,15 @@ class Run:
 
 @dataclass(frozen=True, slots=True)
 class RunningJob:
-    """A job that was running at its worker's latest heartbeat."""
+    """A job that was running at its worker's latest heartbeat. Workers before 0.7.0 omit the last three fields."""
 
     id: str
     queue: str
     task: str
     started_ms: int
+    lane: str | None = None
+    timeout_ms: int | None = None
+    progress_ms: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,6 +82,9 @@ class WorkerRow:
         alive: false if it fell silent without shutting down. It is then listed for an hour.
         running: oldest first, and at most 100 jobs of each queue.
         stuck, outbox_problem: what is wrong with the worker, and with its outbox relay.
+        stopping: it claims no more jobs.
+        serial: it runs one job at a time across all its queues.
+        reports_health: false for 0.6.0, which reports no timeouts, progress, recent jobs or backlog.
     """
 
     id: str
@@ -95,6 +102,9 @@ class WorkerRow:
     stuck: str | None
     has_outbox: bool
     outbox_problem: str | None
+    stopping: bool = False
+    serial: bool = False
+    reports_health: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -133,32 +143,38 @@ async def write_heartbeat(
     return bool(await queue.conn.run(script("heartbeat"), (k.journal + "workers", k.base), args))
 
 
-async def queues_with_workers(conn: Connector) -> set[str]:
-    """Scan for the queues that have heartbeats. `Connector.queues` omits a queue that has nothing else."""
-    pages = scan(conn._topology, "emq:{*}:journal:workers")
-    return {name async for keys in pages for key in keys if (name := queue_name_from_key(key))}
+async def watched_queues(conn: Connector) -> set[str]:
+    """Scan for the queues that have a journal or an outbox's wake token. `Connector.queues` may omit those."""
+    pages = scan(conn._topology, "*}:[jo][ou][ut][rb]*")  # "journal" or "outbox", to save a second scan
+    return {name async for keys in pages for key in keys if (name := queue_name_from_key(key, wakes=True))}
 
 
 async def read_workers(*queues: Queue) -> list[WorkerRow]:
     """Return the processes that work on these queues, by host and pid. Slots and jobs cover only these queues."""
+    return by_process([row for queue in queues for row in await _read_heartbeats(queue)])
+
+
+def by_process(rows: Iterable[WorkerRow]) -> list[WorkerRow]:
+    """Merge the rows that a process has in several queues, and sort by host and pid."""
     processes: dict[tuple[str, int, str, bool], WorkerRow] = {}
-    for row in [row for queue in queues for row in await _read_heartbeats(queue)]:
+    for row in rows:
         key = (row.host, row.pid, row.id, row.alive)
         processes[key] = _combine(processes[key], row) if key in processes else row
     return [processes[key] for key in sorted(processes)]
 
 
-async def read_tasks(queue: Queue, hours: int = 24) -> list[TaskRow]:
-    """Return the tasks that ran in the current hour or the ``hours`` before it, by name."""
+async def read_tasks(queue: Queue, hours: int = 24, names: Sequence[str] = ()) -> list[TaskRow]:
+    """Return the tasks that ran in the current hour or the ``hours`` before it, by name. ``names`` selects some."""
     k = Keyspace(queue.name)
     this_hour = await queue.conn.clock(k.base) // HOUR_MS
     empty = [Period(hour * HOUR_MS) for hour in range(this_hour - hours, this_hour + 1)]
+    keys = [f"{k.journal}runs:{hour.start_ms // HOUR_MS}" for hour in empty]
     replies = await queue.conn.pipeline(
-        [("HGETALL", f"{k.journal}runs:{hour.start_ms // HOUR_MS}") for hour in empty]
+        [("HMGET", key, *names) if names else ("HGETALL", key) for key in keys]
     )
     records: defaultdict[str, dict[int, bytes]] = defaultdict(dict)
     for position, reply in enumerate(replies):
-        for name, record in _fields(reply).items():
+        for name, record in fields_of(reply, names).items():
             records[name][position] = record
     rows = []
     for name in sorted(records):
@@ -186,7 +202,7 @@ async def _read_heartbeats(queue: Queue) -> list[WorkerRow]:
     now_ms = await queue.conn.clock(k.base)
     recent = ("ZRANGEBYSCORE", k.journal + "seen", now_ms - HOUR_MS, "+inf", "WITHSCORES")
     seen, reply = await queue.conn.pipeline([recent, ("HGETALL", k.journal + "workers")])
-    records = _fields(reply)
+    records = fields_of(reply)
     for worker, seen_ms in parse_scores(checked(seen)).items() if records else ():
         with contextlib.suppress(*_UNREADABLE):  # a stopped worker has no state
             state = json.loads(records[worker.decode()].partition(b" ")[2])
@@ -194,22 +210,33 @@ async def _read_heartbeats(queue: Queue) -> list[WorkerRow]:
     return rows
 
 
-def _fields(reply: Any) -> dict[str, bytes]:
-    return {} if isinstance(reply, ServerError) else pairs(reply)
+def fields_of(reply: Any, names: Sequence[str] = ()) -> dict[str, bytes]:
+    """Return the fields in a reply to HGETALL, or to HMGET of ``names``. An error has none."""
+    if isinstance(reply, ServerError):
+        return {}
+    return {name: value for name, value in zip(names, reply, strict=True) if value} if names else pairs(reply)
 
 
 def _worker_row(queue: str, state: Mapping[str, Any], seen_ms: int, now_ms: int) -> WorkerRow:
     kinds = {"id": str, "host": str, "pid": int, "version": str, "slots": int, "busy": int, "poll_ms": int}
+    running = []
+    for id, task, age_ms in state["running"]:
+        lane, timeout_ms, quiet_ms = state.get("details", {}).get(id, (None, None, None))
+        progress_ms = None if quiet_ms is None else seen_ms - quiet_ms
+        running.append(RunningJob(id, queue, task, seen_ms - age_ms, lane, timeout_ms, progress_ms))
     return WorkerRow(
         **{name: kind(state[name]) for name, kind in kinds.items()},
         queues=(queue,),
         started_ms=seen_ms - state["age_ms"],
         seen_ms=seen_ms,
         alive=now_ms - seen_ms < SILENT_AFTER_MS,
-        running=tuple(RunningJob(id, queue, task, seen_ms - age_ms) for id, task, age_ms in state["running"]),
+        running=tuple(running),
         stuck=state.get("stuck"),
         has_outbox="outbox" in state,
         outbox_problem=state.get("outbox"),
+        stopping=bool(state.get("stopping")),
+        serial=bool(state.get("serial")),
+        reports_health="details" in state,
     )
 
 

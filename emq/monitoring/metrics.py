@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal, TypeAlias, overload
 
@@ -13,8 +13,10 @@ from ..queue.jobs import Queue
 from ..queue.views import Ages
 from ..results import Counts
 from ..worker.options import WorkerStats
-from .diagnosis import Kind, problems_of
-from .journal import WorkerRow, read_workers
+from .facts import gather_facts
+from .findings import Kind
+from .journal import WorkerRow
+from .rules import judge
 
 MetricKind: TypeAlias = Literal["counter", "gauge"]
 
@@ -72,13 +74,11 @@ async def of_queue(queue: Queue) -> list[Metric]:
 
 async def fleet_metrics(queue: Queue) -> list[Metric]:
     """Return the metrics of a queue's heartbeats and problems. The console serves them, because it outlives workers."""
-    workers = await read_workers(queue)
-    return _fleet_metrics(
-        queue.name, workers, [problem.kind for problem in await problems_of(queue, workers)]
-    )
+    facts = await gather_facts(queue)
+    return _fleet_metrics(queue.name, facts.workers, [finding.kind for finding in judge(facts)])
 
 
-def _fleet_metrics(queue: str, workers: list[WorkerRow], kinds: list[Kind]) -> list[Metric]:
+def _fleet_metrics(queue: str, workers: Sequence[WorkerRow], kinds: list[Kind | None]) -> list[Metric]:
     alive = [worker for worker in workers if worker.alive]
     processes = {"alive": len(alive), "lost": len(workers) - len(alive)}
     busy = sum(worker.busy for worker in alive)

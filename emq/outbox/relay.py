@@ -12,6 +12,7 @@ from ..backoff import OUTAGE_FIRST_DELAY_MS, OUTAGE_MAX_DELAY_MS, exponential
 from ..connection.connector import Connector
 from ..errors import EmqError, NotSent, OutboxError, ServerRefused, Uncertain
 from ..ids import unix_ms
+from ..keys import wake_key
 from ..monitoring.metrics import Metric, _outbox_metrics
 from ..support.background import cancel_and_wait, start_task, wait_at_most
 from ..support.clock import now
@@ -20,7 +21,6 @@ from .receipts import Receipts
 from .rows import BATCH_ROWS
 from .sender import REFUSED_DELAY_MS, Sender
 from .store import Backlog, Store
-from .waker import wake_key
 from .watcher import Watcher
 
 POLL_INTERVAL_S = 1.0
@@ -112,6 +112,8 @@ class OutboxRelay:
             OutboxError: the table cannot be read or changed.
         """
         await self._patrol()
+        with contextlib.suppress(EmqError):  # a token that outlives the worker would look like waiting work
+            await self.conn.command("DEL", *self._wake_keys)
         try:
             while await self._send():
                 pass

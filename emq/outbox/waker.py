@@ -12,7 +12,8 @@ from weakref import WeakKeyDictionary
 
 from ..connection.loop_thread import LoopThread
 from ..errors import EmqError
-from ..keys import SHARED_BASE
+from ..ids import unix_ms
+from ..keys import wake_key
 from ..support.background import start_task
 from ..support.interrupts import reraise_if_interrupt
 from ..sync import Producer
@@ -25,12 +26,7 @@ RETRY_AFTER_S = 1.0
 CLOSE_TIMEOUT_S = 1.0
 """How long a closing producer, or an exiting process, tries to send its last wakes."""
 
-_TOKEN_TTL_MS = 60_000
-
-
-def wake_key(queue: str) -> str:
-    """Return the list that wakes a relay for a queue's rows. All are in one slot, so that one command waits for any."""
-    return f"{SHARED_BASE}outbox:{queue}"
+_TOKEN_TTL_MS = 7 * 86_400_000  # a token that no relay takes shows that rows may be waiting
 
 
 class _Waker:
@@ -57,6 +53,7 @@ class _Waker:
                 await asyncio.sleep(PAUSE_S if is_sent else RETRY_AFTER_S)
         finally:
             self.task = None
+        self.start(thread, 0)  # another thread may have added a queue just before the task was cleared
 
     async def _send_last(self, thread: LoopThread) -> None:
         if queues := self.queues.union(self._sending):
@@ -66,8 +63,8 @@ class _Waker:
 
 
 async def _push_tokens(thread: LoopThread, queues: Iterable[str]) -> bool:
-    """Leave one token for each queue, and return whether the server has answered."""
-    steps = (("LPUSH", 1), ("LTRIM", 0, 0), ("PEXPIRE", _TOKEN_TTL_MS))
+    """Leave each queue one token, with the time of its earliest wake. Return whether the server has answered."""
+    steps = (("RPUSH", unix_ms()), ("LTRIM", 0, 0), ("PEXPIRE", _TOKEN_TTL_MS))
     try:
         conn = await thread.conn()
         await conn.pipeline([(verb, wake_key(queue), *args) for queue in queues for verb, *args in steps])
@@ -85,8 +82,9 @@ def wake(producer: Producer, queues: Iterable[str], delay_s: float = 0) -> None:
         thread = producer.line()
         waker = _wakers.get(thread) or _wakers.setdefault(thread, _Waker(thread))
         new_queues = set(queues) - waker.queues
-        if new_queues or (waker.task is None and not delay_s):  # an immediate wake overtakes a delayed one
-            waker.queues |= new_queues
+        waker.queues |= new_queues
+        # A running task finds the queues itself, and a switch of threads would slow the caller's commits.
+        if waker.task is None and (new_queues or not delay_s):  # an immediate wake overtakes a delayed one
             thread.call_soon(lambda: waker.start(thread, delay_s))
     except Exception as error:  # the process is exiting, or has no thread or file descriptor to spare
         reraise_if_interrupt(error)

@@ -69,6 +69,7 @@ class JobRecords:
 
     async def progress(self, lease: Lease, value: str) -> None:
         """Store the job's progress."""
+        lease.progress_at = now()
         async with self._require_lease(lease):
             await self._notes.write(lease, partial(self._queue.admin.update_progress, lease.id, note(value)))
 
@@ -80,6 +81,7 @@ class JobRecords:
     async def checkpoint(self, lease: Lease, data: str | bytes) -> None:
         """Store a checkpoint, extend the lease, and mark the job as started."""
         sent_at, lease_s = now(), self._lease_ms / 1000
+        lease.progress_at = sent_at
         async with self._require_lease(lease):
             call = checkpoint_call(self._keys, lease.id, lease.token, data, self._lease_ms, marks=True)
             require_checkpoint(lease.id, await self._checkpoints.submit(call))

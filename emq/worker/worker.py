@@ -46,6 +46,7 @@ from .settling.completer import Completer
 from .upkeep.declarer import Declarer
 from .upkeep.flow_delivery import FlowDelivery
 from .upkeep.maintenance import Maintenance
+from .upkeep.permissions import check_permissions
 from .workload import Workload
 
 if TYPE_CHECKING:
@@ -272,7 +273,7 @@ class Worker:
         )
         gate = LeaseGate(self._queue.name, self._retries, self._dispatcher.changed)
         heartbeat = self._make_heartbeat()
-        watches = [guard.watch, gate.watch, heartbeat.run]
+        watches = [guard.watch, gate.watch, heartbeat.run, check_permissions]
 
         async def watch_from_keeper(connect: Callable[[], Awaitable[Queue]]) -> None:
             await asyncio.gather(*(watch(connect) for watch in watches), return_exceptions=True)
@@ -536,8 +537,10 @@ class Worker:
 
         return Heartbeat(self._dispatcher, self._declarer, self._options.beat_ms, self._health)
 
-    def _health(self) -> dict[str, str | None]:
-        return {"stuck": self.stuck} | ({"outbox": self._outbox_relay.problem} if self._outbox_relay else {})
+    def _health(self) -> dict[str, str | bool | None]:
+        outbox = {"outbox": self._outbox_relay.problem} if self._outbox_relay else {}
+        is_serial = self._workload.turn is not None
+        return {"stuck": self.stuck, "stopping": self._stopping.is_set(), "serial": is_serial, **outbox}
 
     def _watch_repeats(self, stored: Iterable[Repeat]) -> None:
         declared = [(each.name, each.payload.encode(), each.lane) for each in self._schedules]

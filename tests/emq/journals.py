@@ -9,13 +9,23 @@ from typing import Any
 
 import emq
 from emq.keys import Keyspace
-from emq.monitoring.journal import BOUNDS_S, FAILURES, HOUR_MS, Entry, write_heartbeat
+from emq.monitoring.journal import BOUNDS_S, FAILURES, HOUR_MS, MINUTE_MS, Entry, write_heartbeat
+from emq.monitoring.status import Status
+
+
+async def problems(*queues: emq.Queue) -> list[tuple[str, str]]:
+    """Return the kind and the subject of each problem."""
+    return [(problem.kind, problem.subject) for problem in (await Status.read(queues)).problems]
 
 
 def state_of(host: str = "web-1", pid: int = 7, **changes: Any) -> dict[str, Any]:
     """Return an idle worker's state. ``running`` lists each job as (id, task, ms since its start)."""
     identity = {"id": f"{host}-{pid}", "host": host, "pid": pid, "version": emq.__version__}
-    return identity | {"slots": 16, "busy": 0, "poll_ms": 1_000, "age_ms": 60_000, "running": []} | changes
+    return (
+        identity
+        | {"slots": 16, "busy": 0, "poll_ms": 1_000, "age_ms": 60_000, "running": [], "details": {}}
+        | changes
+    )
 
 
 def runs_of(
@@ -38,7 +48,8 @@ async def add_worker(
 async def add_runs(queue: emq.Queue, *entries: Entry, hours_ago: int = 0) -> None:
     """Record runs. With ``hours_ago``, all of this hour's runs move there, so fill the current hour last."""
     k = Keyspace(queue.name)
-    await write_heartbeat(queue, emq.mint("WRK"), None, 0, entries)
+    await write_heartbeat(queue, worker := emq.mint("WRK"), None, 0, entries)
+    await queue.conn.command("ZINCRBY", k.journal + "seen", -MINUTE_MS, worker)  # it stopped a while ago
     if hours_ago:
         hour = await queue.conn.clock(k.base) // HOUR_MS
         await queue.conn.command("RENAME", f"{k.journal}runs:{hour}", f"{k.journal}runs:{hour - hours_ago}")

@@ -48,6 +48,7 @@ async def test_a_killed_worker_is_reported_everywhere(tmp_path, valkey_url, queu
         assert f"{alert} 0.0" in (await scrape(address))[1]
 
         await worker.ended(signal.SIGKILL)
+        await run("repeats", "--run", "report")
 
         no_worker, lost = (await until_printed("stats", lambda stats: len(stats["problems"]) == 2))[
             "problems"

@@ -18,8 +18,8 @@ from ...monitoring.display import (
     worker_name,
     worker_state,
 )
-from ...monitoring.journal import TaskRow, WorkerRow, queues_with_workers
-from ...monitoring.status import longest_running, ranked_tasks, ranked_workers
+from ...monitoring.fleet import longest_running, ranked_tasks, ranked_workers
+from ...monitoring.journal import TaskRow, WorkerRow, watched_queues
 from ...monitoring.work_names import work_name
 from ..shell import DEFAULT_URL, Json, Url, echo, print_json, read_from, show
 
@@ -34,7 +34,7 @@ def workers(queues: Queues = None, url: Url = DEFAULT_URL, as_json: Json = False
     """List the worker processes, and the jobs that they have been running longest."""
 
     async def read(conn: Connector) -> list[WorkerRow]:
-        return await ranked_workers(map(conn.queue, sorted(set(queues or await queues_with_workers(conn)))))
+        return await ranked_workers(map(conn.queue, sorted(set(queues or await watched_queues(conn)))))
 
     found = read_from(url, read)
     if as_json:

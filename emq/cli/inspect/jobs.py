@@ -17,8 +17,8 @@ from ...errors import EmqError
 from ...ids import is_valid
 from ...keys import Keyspace
 from ...monitoring.display import describe_lane, format_age, format_ago, format_call, format_timestamp, text
+from ...monitoring.fleet import Start, read_starts
 from ...monitoring.previews import JSON_LOG_BYTES, PAGE_LOG_BYTES, Previews
-from ...monitoring.status import Start, read_starts
 from ...queue.admin import LOG_LINE_LIMIT, Admin
 from ...queue.search import Search
 from ...queue.views import JobRow, State

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import os
+import shlex
 import textwrap
 from collections.abc import AsyncIterator
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from typing import Annotated, Any
+from urllib.parse import unquote
 
 import typer
 from rich.console import Console, Group
@@ -16,9 +19,11 @@ from rich.table import Table
 
 from ...connection.connector import Connector
 from ...errors import ServerRefused
-from ...monitoring.diagnosis import Kind
 from ...monitoring.display import format_age, format_rate, lane_name
-from ...monitoring.status import Snapshot, Status, signs_of_no_worker, take_snapshot
+from ...monitoring.facts import Snapshot, take_snapshot
+from ...monitoring.findings import Kind
+from ...monitoring.journal import watched_queues
+from ...monitoring.status import Status, signs_of_no_worker
 from ...queue.admin import Admin
 from ...queue.lanes import Lanes
 from ..shell import (
@@ -29,6 +34,7 @@ from ..shell import (
     echo,
     on,
     print_json,
+    program,
     read_from,
     show,
     table,
@@ -43,6 +49,9 @@ def queues(
     url: Url = DEFAULT_URL,
     as_json: Json = False,
     seconds: Annotated[float, typer.Option(min=0.01, help="Time limit for scanning keys, in seconds.")] = 10,
+    check: Annotated[
+        bool, typer.Option("--check", help="Exit with 1 if there is a problem, or a queue cannot be checked.")
+    ] = False,
 ) -> None:
     """List the queues on a server or cluster, largest backlog first, and say what is wrong with them."""
     is_complete = True
@@ -50,10 +59,12 @@ def queues(
     async def read(conn: Connector) -> tuple[list[dict[str, object]], Status]:
         nonlocal is_complete
         names: list[str] = []
+        watched: set[str] = set()
         try:
             async with asyncio.timeout(seconds):
                 async for name in conn.queues():
                     names.append(name)
+                watched = (await watched_queues(conn)).difference(names)
         except TimeoutError:
             is_complete = False
         rows: list[dict[str, object]] = []
@@ -63,29 +74,24 @@ def queues(
                 *(_count_jobs(conn, name, snapshots) for name in names[start : start + _COUNT_BATCH_SIZE])
             )
         rows.sort(key=lambda row: (-int(str(row.get("waiting", 0))), str(row["queue"])))
-        names = [str(row["queue"]) for row in rows if "trouble" not in row][:_COUNT_BATCH_SIZE]
-        checked = {name: snapshots[name] for name in names}
-        return rows, await Status.read([*map(conn.queue, sorted(names))], checked)
+        status = await Status.read([*map(conn.queue, sorted({*snapshots, *watched}))], snapshots)
+        troubled = sorted(watched.intersection(problem.queue for problem in status.problems))
+        return rows + [await _count_jobs(conn, name, snapshots) for name in troubled], status
 
     rows, status = read_from(url, read)
+    if not is_complete or any("trouble" in row for row in rows):
+        status = replace(status, is_complete=False)
     if as_json:
         for row in rows:
-            problems = [asdict(problem) for problem in status.problems if problem.queue == row["queue"]]
+            problems = [problem.to_json() for problem in status.problems if problem.queue == row["queue"]]
             print_json(row | {"problems": problems} if problems else row)
     elif rows:
         columns = ("queue", "waiting", "active", "scheduled", "dead", "completed", "paused")
         show("", columns, [[row.get(name, "-") for name in columns] for row in rows])
-        gaps = [
-            f"Cannot count the jobs in {row['queue']}: {row['trouble']}" for row in rows if "trouble" in row
-        ]
-        if len(rows) > _COUNT_BATCH_SIZE:
-            gaps.append(
-                f"Only the first {_COUNT_BATCH_SIZE} queues were checked for problems; see emq stats QUEUE."
-            )
-        for gap in gaps:
-            echo(gap)
-        if status.notices or not gaps:
-            _print_status(status)
+        for row in rows:
+            if "trouble" in row:
+                echo(f"Cannot count the jobs in {row['queue']}: {row['trouble']}")
+        _print_status(status, url)
     else:
         echo("No queues found.")
     if not is_complete:
@@ -93,6 +99,8 @@ def queues(
             f"emq: the scan stopped after {seconds:g} s, so the list may be incomplete; raise --seconds",
             err=True,
         )
+    if check and (status.problems or not status.is_complete):
+        raise typer.Exit(1)
 
 
 async def _count_jobs(conn: Connector, name: str, snapshots: dict[str, Snapshot]) -> dict[str, object]:
@@ -127,10 +135,14 @@ def stats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
         "rate": snapshot.rate and asdict(snapshot.rate),
         "notes": [
             *signs,
-            *(f"{note.message} Use `{note.command}`." for note in status.notices if not note.urgent),
+            *(
+                f"{note.message} Use `{note.command(program())}`."
+                for note in status.notices
+                if not note.urgent
+            ),
         ],
         "workers": alive_count,
-        "problems": [asdict(problem) for problem in status.problems],
+        "problems": [problem.to_json() for problem in status.problems],
     }
     if as_json:
         print_json(report)
@@ -140,11 +152,11 @@ def stats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
         echo(f"Rate limit: {format_rate(snapshot.rate)}.")
     if signs and any(problem.kind is Kind.NO_WORKER for problem in status.problems):
         echo("\n".join(signs))
-    _print_status(status)
+    _print_status(status, url)
 
 
-def _print_status(status: Status) -> None:
-    echo("" if status.notices else f"\n{status.all_clear}")
+def _print_status(status: Status, url: str) -> None:
+    echo("" if status.problems else "\n" + textwrap.fill(status.summary, _console().width))
     for notice in status.notices:
         marker = "! " if notice.urgent else "- "
         echo(
@@ -156,7 +168,14 @@ def _print_status(status: Status) -> None:
                 break_on_hyphens=False,
             )
         )
-        echo(f"    {notice.command}")
+        echo(f"    {notice.command(program())}{_url_option(url)}")
+
+
+def _url_option(url: str) -> str:
+    """Return what an advised command needs to reach the same server. A password is left for the reader to fill in."""
+    if url == os.environ.get("REDIS_URL", DEFAULT_URL):
+        return ""
+    return " --url URL" if "@" in url or "password" in unquote(url) else f" --url {shlex.quote(url)}"
 
 
 def _state_table(report: dict[str, Any], *totals: str) -> Table:

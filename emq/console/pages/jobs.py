@@ -8,8 +8,8 @@ from urllib.parse import quote
 
 from ...ids import parse
 from ...monitoring.display import describe_lane, format_count, text
+from ...monitoring.fleet import Start
 from ...monitoring.previews import Excerpt
-from ...monitoring.status import Start
 from ...queue.dead_letter_log import task_name
 from ...queue.search import Selection
 from ...queue.settling import ERROR_LENGTH

@@ -4,10 +4,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
+from itertools import groupby
+from operator import attrgetter
 
-from ...monitoring.diagnosis import Kind
 from ...monitoring.display import format_age, format_count, format_rate
-from ...monitoring.status import Notice, Snapshot, Status
+from ...monitoring.facts import Snapshot
+from ...monitoring.findings import Finding, Kind
+from ...monitoring.status import Status
+from ...queue.search import Selection
 from ...queue.views import LaneRow
 from ..history import History, rates, series
 from ..markup import (
@@ -23,8 +27,8 @@ from ..markup import (
 )
 from .parts import (
     lane_label,
+    list_url,
     pause_button,
-    task_url,
 )
 
 TABS = {
@@ -50,7 +54,7 @@ def queues(history: History, status: Status) -> Html:
             latest, key=lambda name: (name not in troubled, -latest[name].counts.waiting, name)
         )
     ]
-    is_well = not (status.notices or history.errors_by_queue or history.more)
+    is_well = not (status.problems or history.errors_by_queue or history.more)
     for name, reason in sorted(history.errors_by_queue.items()):
         problem = tag("p", f"Cannot count its jobs: {reason}", class_="note")
         cards.append(tag("li", tag("div", tag("h2", name), problem, class_="card")))
@@ -60,26 +64,29 @@ def queues(history: History, status: Status) -> Html:
     empty_message = "No queues yet. A queue appears here when it gets its first job."
     return live(
         "queues",
-        tag("p", status.all_clear, class_="note calm") if is_well else _notices(status.notices),
+        tag("p", status.summary, class_="note calm") if is_well else None,
+        _notices(status.notices),
         tag("ul", cards, class_="cards") if cards else tag("p", empty_message, class_="empty"),
         tag("p", overflow_note, class_="note") if history.more else None,
     )
 
 
-def _notices(notices: Sequence[Notice]) -> Html | None:
-    items = [
-        tag("li", tag("p", notice.message), _details_link(notice), class_="urgent" if notice.urgent else None)
-        for notice in notices
-    ]
-    return tag("section", tag("h2", "Needs attention"), tag("ul", items, class_="notices")) if items else None
+def _notices(notices: Sequence[Finding]) -> Html:
+    sections = []
+    for is_urgent, group in groupby(notices, attrgetter("urgent")):
+        style = "urgent" if is_urgent else None
+        items = [tag("li", tag("p", each.message), _details_link(each), class_=style) for each in group]
+        heading = tag("h2", "Needs attention" if is_urgent else "Worth knowing")
+        sections.append(tag("section", heading, tag("ul", items, class_="notices")))
+    return join(*sections)
 
 
-def _details_link(notice: Notice) -> Html:
-    if notice.task:
-        return tag("a", "Task", href=task_url(notice.queue, notice.task))
-    if notice.topic in TABS:
-        return tag("a", TABS[notice.topic], href=f"/queue/{notice.queue}/{notice.topic}".rstrip("/"))
-    return tag("a", notice.topic.capitalize(), href=f"/{notice.topic}")
+def _details_link(notice: Finding) -> Html:
+    if notice.topic == "workers":
+        return tag("a", "Workers", href="/workers")
+    tab = notice.topic if notice.topic in TABS else ""
+    selection = Selection(notice.task) if notice.task else None
+    return tag("a", TABS[tab], href=list_url(notice.queue, tab, selection).rstrip("/"))
 
 
 def _card(name: str, samples: Sequence[Snapshot], worker_count: int, is_abandoned: bool) -> Html:

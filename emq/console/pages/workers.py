@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...monitoring.display import NO_WORKERS, text, worker_name, worker_state
+from ...monitoring.fleet import longest_running
 from ...monitoring.journal import WorkerRow
-from ...monitoring.status import longest_running
 from ..markup import Content, Html, ago, live, table, tag
 from ..paging import Pager
 from .parts import JOBS_PER_PAGE, job_link, queue_link, task_link

@@ -32,6 +32,7 @@ class Lease:
         token: the fencing token of the claim.
         cancelled: whether the lease was lost because the job was cancelled.
         kept_id_ms: the least time for which the id stays taken after the job completes, because it may be resent.
+        progress_at: when the handler last reported progress or a checkpoint, on the :func:`now` clock.
     """
 
     __slots__ = (
@@ -44,6 +45,7 @@ class Lease:
         "cancelled",
         "id",
         "kept_id_ms",
+        "progress_at",
         "renew_at",
         "token",
     )
@@ -63,6 +65,7 @@ class Lease:
         self.token: int = token
         self.cancelled: bool = False
         self.kept_id_ms: int = 0
+        self.progress_at: float | None = None
         self.renew_at: float = renew_at
         self._until = until
         self._on_lost = on_lost

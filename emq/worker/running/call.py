@@ -41,6 +41,11 @@ class Call:
         """The time until the call times out."""
         return self.started_at + self.timeout_s + self.blocked_s - time.monotonic()
 
+    @property
+    def progress_at(self) -> float | None:
+        """When any of its jobs last reported progress, on the clock of leases."""
+        return max(filter(None, (job.lease.progress_at for job in self.jobs)), default=None)
+
     def set_timer(self, seconds: float, callback: Callable[[Slot], None], slot: Slot) -> None:
         """Replace the call's timer."""
         self.cancel_timer()

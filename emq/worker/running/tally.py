@@ -11,11 +11,11 @@ from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from operator import countOf
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias
 
 from ...monitoring.journal import BOUNDS_S, FAILURES, NO_TASK, OTHER_TASKS
 from ...queue.dead_letter_log import task_name
-from ...results import DONE, Outcome
+from ...results import DONE, Outcome, Unrunnable
 from ...support.trace_context import ENVELOPE_PREFIX, TASK_PREFIX
 from ..handlers import Outcomes
 from ..job import HeldJob
@@ -39,16 +39,43 @@ _JOURNAL_OUTCOMES = {Fate.POSTPONED: None, Fate.RETRIED: "failed", Fate.DEAD: "d
 _VARYING_END = re.compile(rb',"(?:trace":\{[^{}]*|secret":"\w*"\})\}\}$')
 
 
+class Failures(NamedTuple):
+    """Counts of failed runs, and of the jobs that failed their first attempt and their last."""
+
+    runs: int = 0
+    jobs: int = 0
+    dead: int = 0
+
+
 @dataclass(slots=True)
 class TaskTally:
-    """One task's runs since the worker started. `emq.monitoring.journal.FAILURES` describes ``counts``."""
+    """One task's runs since the worker started. `emq.monitoring.journal.FAILURES` describes ``counts``.
+
+    Attributes:
+        streak_start: the successes and the failures that preceded the latest series of failures.
+    """
 
     counts: list[int] = field(default_factory=lambda: [0] * (FAILURES + 1))
     seconds: float = 0.0
     last_run: LastRun = (0.0, 0.0, "", "")
     failed_at: float | None = None
+    failures: Failures = field(default_factory=Failures)
+    streak_start: tuple[int, Failures] = (0, Failures())
     has_repeat: bool = False
     prefix: bytes = b"-"  # how its payloads start, if that is known; no call starts with this default
+
+    def add_failure(self, job: HeldJob, is_dead: bool) -> None:
+        """Count a run, which is in ``counts`` already, as failed."""
+        self.counts[FAILURES] += 1
+        if (successes := count_successes(self.counts)) != self.streak_start[0]:
+            self.streak_start = (successes, self.failures)
+        runs, jobs, dead = self.failures
+        self.failures = Failures(runs + 1, jobs + (job.attempt == 1), dead + is_dead)
+
+
+def count_successes(counts: list[int]) -> int:
+    """Return the number of runs that completed."""
+    return sum(counts[:FAILURES]) - counts[FAILURES]
 
 
 class Tally:
@@ -59,6 +86,7 @@ class Tally:
 
     Attributes:
         last_runs: the last run of each repeat, until a heartbeat takes it.
+        unrunnable: likewise, a job of each task that this worker could not run.
     """
 
     def __init__(self, is_batch: bool) -> None:
@@ -68,6 +96,7 @@ class Tally:
         self._repeats: dict[tuple[bytes, str | None], list[str]] = {}
         self.tasks: dict[str, TaskTally] = {NO_TASK: self._unnamed}
         self.last_runs: dict[str, LastRun] = {}
+        self.unrunnable: dict[str, str] = {}
 
     def name_of(self, payload: bytes) -> str:
         """Return the name under which a job is reported. Thread-safe."""
@@ -103,6 +132,8 @@ class Tally:
         for job in jobs:
             if outcome := _describe(job, outcomes.get(job.id)):
                 self._add_runs(task, job, (ended_at, duration_s, outcome, job.id), 1)
+            elif isinstance(outcomes.get(job.id), Unrunnable) and len(self.unrunnable) < MAX_TASKS:
+                self.unrunnable.setdefault(self.name_of(job.payload), job.id)
 
     def totals(self) -> tuple[dict[str, int], dict[str, float]]:
         """Return the number of runs of each task that has run, and their total duration in seconds."""
@@ -116,7 +147,7 @@ class Tally:
         task.counts[bisect_left(BOUNDS_S, duration_s)] += count
         if outcome != "completed":
             task.failed_at = ended_at
-            task.counts[FAILURES] += count
+            task.add_failure(job, outcome == "dead")
         if task.has_repeat:
             for name in self._repeats.get((_VARYING_END.sub(b"", job.payload), job.group), ()):
                 self.last_runs[name] = run

@@ -16,16 +16,16 @@ import socket
 import sys
 import time
 from collections.abc import Awaitable, Callable, Iterator, Sequence
-from typing import Any, TypeAlias
+from typing import Any, NamedTuple
 
 from ...errors import Closed, NotSent, ServerRefused, Uncertain, reason_of
 from ...monitoring.journal import Entry, write_heartbeat
 from ...queue.jobs import Queue
 from ...results import Refused
+from ...support.clock import now
 from ..running.dispatcher import Dispatcher
-from ..running.tally import LastRun, TaskTally
+from ..running.tally import Failures, LastRun, TaskTally, count_successes
 from .declarer import Declarer
-from .permissions import warn_of_refused_commands
 
 NEWS_INTERVAL_S = 3.0
 QUIET_INTERVAL_S = 15.0
@@ -39,20 +39,33 @@ BATCH_SIZE = 50
 MAX_RUNNING = 100
 MAX_PROBLEM_CHARS = 300
 
-_Report: TypeAlias = tuple[str, str, LastRun, float | None, str]
-"""The arguments of `_entry`."""
-
-_NO_COUNTS = TaskTally().counts
+_NOTHING_REPORTED = (TaskTally().counts, Failures())
 _PROCESS_ID = secrets.token_hex(4)  # a forked child differs by its pid
 
 log: logging.Logger = logging.getLogger("emq.worker")
+
+
+class _Runs(NamedTuple):
+    """An entry with times, which become ages only when it is sent."""
+
+    kind: str
+    name: str
+    last: LastRun
+    failed_at: float | None = None
+    counts: str = ""
+
+    def entry(self) -> Entry:
+        ended_at, duration_s, outcome, id = self.last
+        run = f"{_age_ms(ended_at)} {duration_s * 1_000:.1f} {outcome} {id}"
+        failure = "-" if self.failed_at is None else _age_ms(self.failed_at)
+        return self.kind, self.name, run, self.counts and f"{failure} {self.counts}"
 
 
 class Heartbeat:
     """The heartbeats of one worker. A failure loses no count, and affects no job.
 
     Args:
-        health: returns ``stuck``, and ``outbox`` if the worker has one. It must be thread-safe.
+        health: returns ``stuck``, ``stopping``, ``serial``, and ``outbox`` if there is one. It must be thread-safe.
     """
 
     def __init__(
@@ -60,7 +73,7 @@ class Heartbeat:
         dispatcher: Dispatcher,
         declarer: Declarer,
         poll_ms: int,
-        health: Callable[[], dict[str, str | None]],
+        health: Callable[[], dict[str, str | bool | None]],
     ) -> None:
         self._dispatcher = dispatcher
         self._declarer = declarer
@@ -74,23 +87,21 @@ class Heartbeat:
         }
         self._settings = {"slots": dispatcher.slots.size, "poll_ms": poll_ms}
         self._reported_state: dict[str, Any] | None = None
-        self._reported_counts: dict[str, list[int]] = {}
-        self._batch: list[_Report] = []
+        self._reported: dict[str, tuple[list[int], Failures]] = {}
+        self._batch: list[Entry | _Runs] = []
         self._batch_number = 0
         self._has_warned = False
 
     async def run(self, connect: Callable[[], Awaitable[Queue]]) -> None:
         """Run on the keeper's thread until cancelled. ``connect`` returns the queue on the keeper's connection."""
-        due_at, knows_permissions = -math.inf, False
+        due_at = -math.inf
         while True:
-            now = time.monotonic()
+            started_at = time.monotonic()
             try:
-                if not knows_permissions:
-                    knows_permissions = await warn_of_refused_commands(await connect())
-                if now >= due_at:
+                if started_at >= due_at:
                     checks = self._declarer.checks
                     are_in_force = await self._send(await connect(), checks)
-                    due_at = now + QUIET_INTERVAL_S
+                    due_at = started_at + QUIET_INTERVAL_S
                     if checks:
                         self._declarer.on_checked(are_in_force)
                 elif self._has_news():
@@ -114,60 +125,82 @@ class Heartbeat:
         all_hold, state, news = True, self._state(), self._news()
         self._fill_batch(news)
         while True:
-            running = [(id, task, _age_ms(started_at)) for id, task, started_at in state["running"]]
-            record = (
-                self._process
-                | self._settings
-                | state
-                | {"running": running, "age_ms": _age_ms(self._started_at)}
+            entries = [each.entry() if isinstance(each, _Runs) else each for each in self._batch]
+            record = self._record(state)
+            all_hold &= await write_heartbeat(
+                queue, self._id, record, self._batch_number, [*entries, *checks]
             )
-            entries = [*itertools.starmap(_entry, self._batch), *checks]
-            all_hold &= await write_heartbeat(queue, self._id, record, self._batch_number, entries)
             self._reported_state, self._batch, checks = state, [], ()
             if not self._fill_batch(news):
                 return all_hold
 
     def _has_news(self) -> bool:
-        tasks = self._dispatcher.tally.tasks.copy()
+        tally = self._dispatcher.tally
         has_runs = any(
-            task.counts != self._reported_counts.get(name, _NO_COUNTS) for name, task in tasks.items()
+            task.counts != self._reported.get(name, _NOTHING_REPORTED)[0]
+            for name, task in tally.tasks.copy().items()
         )
-        return (
-            bool(has_runs or self._batch or self._dispatcher.tally.last_runs)
-            or self._state() != self._reported_state
-        )
+        has_entries = bool(has_runs or self._batch or tally.last_runs or tally.unrunnable)
+        return has_entries or self._state() != self._reported_state
 
     def _state(self) -> dict[str, Any]:
         dispatcher = self._dispatcher
         calls = sorted(dispatcher.running, key=lambda call: call.started_at)
         name_of = dispatcher.tally.name_of
-        jobs = ((job.id, name_of(job.payload), call.started_at) for call in calls for job in call.jobs)
+        jobs = (
+            (job.id, name_of(job.payload), call.started_at, job.group, call.timeout_s, progress_at)
+            for call in calls
+            for progress_at in [call.progress_at]
+            for job in call.jobs
+        )
         busy = dispatcher.slots.size - dispatcher.slots.free
-        health = {part: problem and problem[:MAX_PROBLEM_CHARS] for part, problem in self._health().items()}
-        return {"busy": busy, "running": [*itertools.islice(jobs, MAX_RUNNING)], **health}
+        return {"busy": busy, "running": [*itertools.islice(jobs, MAX_RUNNING)], **self._health()}
 
-    def _fill_batch(self, news: Iterator[_Report]) -> bool:
+    def _record(self, state: dict[str, Any]) -> dict[str, Any]:
+        """Return the state as the journal stores it. 0.6.0 expects exactly three values for each running job."""
+        running, details = [], {}
+        for id, task, started_at, lane, timeout_s, progress_at in state["running"]:
+            running.append((id, task, _age_ms(started_at)))
+            if lane or timeout_s < math.inf or progress_at:
+                timeout_ms = round(timeout_s * 1_000) if timeout_s < math.inf else None
+                details[id] = (lane, timeout_ms, progress_at and round((now() - progress_at) * 1_000))
+        texts = {name: value[:MAX_PROBLEM_CHARS] for name, value in state.items() if isinstance(value, str)}
+        times = {"running": running, "details": details, "age_ms": _age_ms(self._started_at)}
+        return self._process | self._settings | state | texts | times
+
+    def _fill_batch(self, news: Iterator[Sequence[Entry | _Runs]]) -> bool:
         """Return whether there is a batch to send. One that is unconfirmed stays as it is, so that it counts once."""
         if not self._batch:
-            self._batch = [*itertools.islice(news, BATCH_SIZE)]
+            self._batch = [entry for entries in itertools.islice(news, BATCH_SIZE) for entry in entries]
             self._batch_number += 1
         return bool(self._batch)
 
-    def _news(self) -> Iterator[_Report]:
-        """Yield the runs that no batch has taken yet."""
+    def _news(self) -> Iterator[Sequence[Entry | _Runs]]:
+        """Yield the entries that no batch has taken yet, those of one task together."""
         tally = self._dispatcher.tally
         for name in [*tally.last_runs]:
-            yield "repeat", name, tally.last_runs.pop(name), None, ""
+            yield [_Runs("repeat", name, tally.last_runs.pop(name))]
+        for name in [*tally.unrunnable]:
+            yield [("unknown", name, tally.unrunnable.pop(name), "")]
         for name, task in tally.tasks.copy().items():
-            counts = task.counts.copy()
-            if counts != (before := self._reported_counts.get(name, _NO_COUNTS)):
-                self._reported_counts[name] = counts
-                added = (
-                    f"{index} {count - before[index]}"
-                    for index, count in enumerate(counts)
-                    if count > before[index]
-                )
-                yield "task", name, task.last_run, task.failed_at, " ".join(added)
+            if task.counts != self._reported.get(name, _NOTHING_REPORTED)[0]:
+                yield self._take_runs(name, task)
+
+    def _take_runs(self, name: str, task: TaskTally) -> Sequence[Entry | _Runs]:
+        old_counts, old = self._reported.get(name, _NOTHING_REPORTED)
+        counts, new = self._reported[name] = task.counts.copy(), task.failures
+        added = (f"{i} {count - old_counts[i]}" for i, count in enumerate(counts) if count > old_counts[i])
+        successes, (successes_before_streak, before_streak) = count_successes(counts), task.streak_start
+        completed = max(0, successes - count_successes(old_counts))
+        start = max(old, before_streak) if successes == successes_before_streak else new
+        outcomes = f"{completed} {new.jobs - old.jobs} {new.dead - old.dead}"
+        streak = f"{max(0, new.jobs - start.jobs)} {max(0, new.runs - start.runs)}"
+        return _Runs("task", name, task.last_run, task.failed_at, " ".join(added)), (
+            "jobs",
+            name,
+            outcomes,
+            streak,
+        )
 
     def _warn_once(self, error: Exception) -> None:
         if not self._has_warned:
@@ -183,17 +216,6 @@ class Heartbeat:
 def _is_outage(error: Exception) -> bool:
     is_transient = isinstance(error, ServerRefused) and Refused(error.code).transient
     return is_transient or isinstance(error, NotSent | Uncertain | Closed | OSError)
-
-
-def _entry(kind: str, name: str, run: LastRun, failed_at: float | None, counts: str) -> Entry:
-    ended_at, duration_s, outcome, id = run
-    failure = "-" if failed_at is None else _age_ms(failed_at)
-    return (
-        kind,
-        name,
-        f"{_age_ms(ended_at)} {duration_s * 1_000:.1f} {outcome} {id}",
-        counts and f"{failure} {counts}",
-    )
 
 
 def _age_ms(moment: float) -> int:

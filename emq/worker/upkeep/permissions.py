@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
 import logging
+from collections.abc import Awaitable, Callable
 
-from ...errors import ServerRefused
+from ...errors import EmqError
 from ...keys import Keyspace
 from ...queue.jobs import Queue
 from ...scripts import script
+
+RETRY_AFTER_S = 3.0
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -21,13 +26,16 @@ async def refused_commands(queue: Queue) -> list[str]:
     return sorted(map(bytes.decode, await queue.conn.run(script("permissions"), (k.pending, k.base), ())))
 
 
-async def warn_of_refused_commands(queue: Queue) -> bool:
-    """Log an error if the account lacks a permission. Return whether the server has answered."""
-    try:
-        commands = await refused_commands(queue)
-    except ServerRefused:
-        return False
-    if commands:
+async def check_permissions(connect: Callable[[], Awaitable[Queue]]) -> None:
+    """Log an error if the account lacks a permission. Ask until the server has answered."""
+    while True:
+        with contextlib.suppress(EmqError, OSError):
+            return await _warn_of_refused_commands(await connect())
+        await asyncio.sleep(RETRY_AFTER_S)
+
+
+async def _warn_of_refused_commands(queue: Queue) -> None:
+    if commands := await refused_commands(queue):
         # The server does not say whether it refuses PUBLISH or its channel.
         channels = [f"&{Keyspace(queue.name).base}*"] if "publish" in commands else []
         log.error(
@@ -37,4 +45,3 @@ async def warn_of_refused_commands(queue: Queue) -> bool:
             " ".join([*(f"+{name}" for name in commands), *channels]),
             extra={"event_key": "emq.worker.permissions_missing"},
         )
-    return True

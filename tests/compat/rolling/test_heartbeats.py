@@ -5,13 +5,14 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import os
+import socket
 import subprocess
 import sys
 
 import emq
-from emq.monitoring.diagnosis import diagnose
 from emq.monitoring.journal import read_workers
 from emq.monitoring.metrics import fleet_metrics
+from tests.emq.journals import problems
 from tests.support import releases
 from tests.support.waiting import until
 
@@ -30,6 +31,7 @@ FLEET = {
     "old-idle": (releases.VERSION_0_5, [], [0]),
     "old-busy": (releases.VERSION_0_5, [], [0.1] * 2_000),
     "old-long": (releases.VERSION_0_5, [], [3_600] * 2),
+    "previous": (releases.OLD, [], [3_600] * 2),
     "polling": (releases.NEW, ["--poll", "30"], [0]),
     "long": (releases.NEW, [], [3_600] * 2),
     "killed": (releases.NEW, [], [3_600] * 2),
@@ -38,6 +40,7 @@ FLEET = {
 
 async def test_only_the_killed_worker_of_a_mixed_fleet_is_reported(tmp_path, emq_server):
     releases.require(releases.VERSION_0_5)
+    releases.require(releases.OLD)
     (tmp_path / "jobs.py").write_text(TASKS)
     async with emq.connect(emq_server) as conn, contextlib.AsyncExitStack() as stack:
         queues, workers = {name: conn.queue(name) for name in FLEET}, {}
@@ -50,16 +53,16 @@ async def test_only_the_killed_worker_of_a_mixed_fleet_is_reported(tmp_path, emq
             calls = [f'{{"task":"sleep","arguments":{{"seconds":{seconds}}}}}' for seconds in durations]
             await queues[name].enqueue_many([(emq.mint("JOB"), call) for call in calls])
         await until(lambda: read_workers(queues["killed"]), holds=lambda rows: rows and rows[0].running)
-        assert await diagnose(*queues.values()) == []
+        assert await problems(*queues.values()) == []
 
         workers["killed"].kill()
         async with asyncio.timeout(120):
-            while not (problems := await diagnose(*queues.values())):
+            while not (found := await problems(*queues.values())):
                 await asyncio.sleep(0.5)
 
-        assert [(each.queue, each.kind) for each in problems] == [
-            ("killed", "no_worker"),
-            ("killed", "lost_worker"),
+        assert found == [
+            ("no_worker", "killed"),
+            ("lost_worker", f"{socket.gethostname()}:{workers['killed'].pid}"),
         ]
         metrics = {metric.name: metric.samples for metric in await fleet_metrics(queues["killed"])}
         assert (metrics["emq_workers"]["killed", "lost"], metrics["emq_problems"]["killed", "no_worker"]) == (

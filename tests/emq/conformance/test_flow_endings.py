@@ -11,7 +11,7 @@ import pytest
 import emq
 from emq.errors import Cancelled
 from emq.keys import Keyspace
-from emq.monitoring.status import state_notices, take_snapshot
+from emq.monitoring.status import Status
 from emq.queue.flows import OnDeath
 from emq.queue.views import State
 from emq.scripts import script
@@ -296,7 +296,7 @@ async def test_recount_stops_a_parent_from_waiting_for_a_missing_child(
 
 async def test_an_old_parent_in_an_idle_queue_is_reported(here: emq.Queue, there: emq.Queue) -> None:
     async def report() -> list[str]:
-        return [notice.command for notice in state_notices(here.name, await take_snapshot(here))]
+        return [notice.command() for notice in (await Status.read([here])).notices]
 
     await here.flows.enqueue(emq.Flow(job(), [emq.Child(job(), queue=there.name)]))
     assert await report() == []

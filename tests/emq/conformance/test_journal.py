@@ -1,8 +1,7 @@
-"""The journal and the diagnosis, on every kind of server."""
+"""The journal and the facts that are read from it, on every kind of server."""
 
 from __future__ import annotations
 
-import asyncio
 from datetime import timedelta
 from types import SimpleNamespace
 
@@ -10,19 +9,20 @@ import pytest
 
 import emq
 from emq.keys import Keyspace
-from emq.monitoring import diagnosis
-from emq.monitoring.diagnosis import RECENT_MS, diagnose
+from emq.monitoring import facts
+from emq.monitoring.facts import gather_facts, read_backlog
 from emq.monitoring.journal import (
     HOUR_MS,
-    queues_with_workers,
+    MINUTE_MS,
     read_last_runs,
     read_tasks,
     read_workers,
+    watched_queues,
     write_heartbeat,
 )
 from emq.monitoring.metrics import fleet_metrics
 from emq.queue.declarations import Declarations, Schedule
-from tests.emq.journals import add_last_run, add_runs, add_worker, runs_of, state_of
+from tests.emq.journals import add_last_run, add_runs, add_worker, problems, runs_of, state_of
 
 DAY = timedelta(days=1)
 OLD_ID, OTHER_OLD_ID = "JOB0KHTOWnGLuA", "JOB0KHTOWnGLuB"
@@ -30,11 +30,7 @@ OLD_ID, OTHER_OLD_ID = "JOB0KHTOWnGLuA", "JOB0KHTOWnGLuB"
 
 @pytest.fixture(autouse=True)
 def _confirm_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(diagnosis, "CONFIRM_AFTER_S", 0)
-
-
-async def problems(*queues: emq.Queue) -> list[tuple[str, str]]:
-    return [(problem.kind, problem.subject) for problem in await diagnose(*queues)]
+    monkeypatch.setattr(facts, "CONFIRM_AFTER_S", 0)
 
 
 async def test_a_process_is_listed_and_reported_once_for_all_its_queues(jobs: emq.Queue) -> None:
@@ -78,7 +74,7 @@ async def test_records_expire_and_do_not_revive_a_queue(jobs: emq.Queue, keys: K
     )
 
     assert jobs.name not in [name async for name in jobs.conn.queues()]
-    assert jobs.name in await queues_with_workers(jobs.conn)
+    assert jobs.name in await watched_queues(jobs.conn)
     hour = (await read_workers(jobs))[0].seen_ms // HOUR_MS
     for name, hours in [("workers", 1), ("seen", 1), (f"runs:{hour}", 25)]:
         assert (
@@ -98,13 +94,14 @@ async def test_unreadable_records_count_as_missing(jobs: emq.Queue, keys: Keyspa
 
 async def test_a_silent_worker_is_lost_and_then_forgotten(jobs: emq.Queue, keys: Keyspace) -> None:
     await add_worker(jobs, "forgotten", silent_ms=HOUR_MS)
-    await add_worker(jobs, "earlier", silent_ms=RECENT_MS)
+    await add_worker(jobs, "earlier", silent_ms=15 * MINUTE_MS)
     await add_worker(jobs, "killed", silent_ms=45_000, stuck="blocked")
-    assert await problems(jobs) == [("lost_worker", "earlier:7"), ("lost_worker", "killed:7")]
+    await jobs.enqueue(OLD_ID, b"")
+    assert await problems(jobs) == [("no_worker", jobs.name), ("lost_worker", "killed:7")]
 
     await add_worker(jobs, "replacement", silent_ms=16_000, busy=3)
 
-    assert await problems(jobs) == [("lost_worker", "killed:7")]
+    assert await problems(jobs) == []
     assert await jobs.conn.command("HLEN", keys.journal + "workers") == 3
     samples = {
         label: value
@@ -112,10 +109,10 @@ async def test_a_silent_worker_is_lost_and_then_forgotten(jobs: emq.Queue, keys:
         for (_, label), value in metric.samples.items()
         if value
     }
-    assert samples == {"alive": 1, "lost": 2, "busy": 3, "free": 13, "lost_worker": 1}
+    assert samples == {"alive": 1, "lost": 2, "busy": 3, "free": 13}
 
 
-@pytest.mark.parametrize("excuse", ["heartbeat", "long job", "pause", "rate", "movement"])
+@pytest.mark.parametrize("excuse", ["heartbeat", "restart", "long job", "pause", "rate", "movement"])
 async def test_waiting_jobs_are_abandoned_only_without_any_sign_of_a_worker(
     jobs: emq.Queue, excuse: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -129,6 +126,8 @@ async def test_waiting_jobs_are_abandoned_only_without_any_sign_of_a_worker(
     match excuse:
         case "heartbeat":
             await add_worker(jobs)
+        case "restart":
+            await write_heartbeat(jobs, "stopped", None, 0)
         case "long job":
             await jobs.lanes.claim_any(1, lease_ms=HOUR_MS)
         case "pause":
@@ -137,18 +136,15 @@ async def test_waiting_jobs_are_abandoned_only_without_any_sign_of_a_worker(
             await jobs.admin.rate(1, per_ms=HOUR_MS)
             await run_one()
         case "movement":
-            monkeypatch.setattr(diagnosis, "asyncio", SimpleNamespace(sleep=run_one, gather=asyncio.gather))
+            monkeypatch.setattr(facts, "asyncio", SimpleNamespace(sleep=run_one))
 
     assert await problems(jobs) == []
 
 
-async def test_a_schedule_is_reported_when_unrenewed_overdue_or_failed(
-    jobs: emq.Queue, keys: Keyspace
-) -> None:
+async def test_a_schedule_is_reported_when_overdue_or_failed(jobs: emq.Queue, keys: Keyspace) -> None:
     await Declarations(jobs, [Schedule("report", "", None, every_ms=HOUR_MS)]).sync()  # as 0.5.0 does
     assert await problems(jobs) == []
 
-    await jobs.conn.command("PEXPIRE", keys.declared + "report", 14_000)
     await jobs.conn.command("ZINCRBY", keys.repeat, -HOUR_MS - 61_000, "report")
     assert await problems(jobs) == [("no_worker", jobs.name), ("overdue_schedule", "report")]
 
@@ -160,17 +156,54 @@ async def test_a_schedule_is_reported_when_unrenewed_overdue_or_failed(
     assert await read_last_runs(jobs, ["report"]) == {}
 
 
-async def test_a_task_is_failing_if_it_fails_often_or_its_last_job_died(jobs: emq.Queue) -> None:
-    await add_runs(
-        jobs,
-        runs_of("died", [1], 1, "dead"),
-        runs_of("often", [1] * 20, 3),
-        runs_of("twice", [1] * 2, 2, "failed"),
-        runs_of("rarely", [1] * 31, 3),
-        runs_of("recovered", [1] * 4, 3, ago_ms=RECENT_MS + 1),
+async def test_the_backlog_counts_only_the_jobs_that_need_a_worker(jobs: emq.Queue, keys: Keyspace) -> None:
+    async def fill(number: int, count: int) -> str:
+        for _ in range(count):
+            await jobs.lanes.enqueue(lane := emq.group("USR", number), emq.mint("JOB"), b"")
+        return lane
+
+    await jobs.lanes.limit(await fill(1, 101), 1, ordered=True)
+    (first,) = await jobs.lanes.claim_any(1)
+    await jobs.delay(first.id, first.token, delay_ms=HOUR_MS)
+    await jobs.lanes.rate(await fill(2, 21), 1, per_ms=HOUR_MS)
+    await jobs.complete_many(await jobs.lanes.claim_any(9))
+    await jobs.lanes.pause(await fill(3, 50))
+    await fill(4, 4)
+    await jobs.conn.command("SREM", keys.groups, await fill(5, 2))  # as from EchoMQ
+    await jobs.enqueue(emq.mint("JOB"), b"")
+    assert await read_backlog(jobs) == (7, 20, 1, True, False)
+
+    await jobs.admin.rate(2, per_ms=HOUR_MS)
+    await jobs.lanes.claim_any(1)
+    assert await read_backlog(jobs) == (6, 20, 1, True, True)
+    await jobs.lanes.claim_any(1)
+    assert (await read_backlog(jobs))[:2] == (0, 25)
+    await jobs.admin.pause()
+    assert (await read_backlog(jobs))[:2] == (0, 0)
+
+
+@pytest.mark.slow
+async def test_a_backlog_in_many_lanes_is_estimated(jobs: emq.Queue) -> None:
+    await jobs.lanes.enqueue_many([(emq.group("USR", n // 2), emq.mint("JOB"), b"") for n in range(4_000)])
+
+    assert (await read_backlog(jobs)).due == pytest.approx(4_000, abs=1)
+
+
+async def test_heartbeats_sample_a_backlog_once_a_minute(jobs: emq.Queue, keys: Keyspace) -> None:
+    await add_worker(jobs)
+    assert (await gather_facts(jobs)).samples == {}
+    minute = await jobs.conn.clock(keys.base) // MINUTE_MS
+    await jobs.conn.command(
+        "RPUSH", key := keys.journal + "backlog", *(f"{minute - n} 1 0" for n in range(1, 31))
     )
 
-    assert await problems(jobs) == [("failing_task", "died"), ("failing_task", "often")]
+    for _ in range(3):
+        await jobs.enqueue_many([(emq.mint("JOB"), b"") for _ in range(7)])
+        await add_worker(jobs)
+
+    samples = (await gather_facts(jobs)).samples
+    assert (len(samples), [each.due for each in samples.values() if each.due > 1][-1]) == (30, 7)
+    assert 0 < await jobs.conn.command("PTTL", key) <= HOUR_MS
 
 
 async def test_run_enqueues_an_extra_occurrence_and_respects_overlap(jobs: emq.Queue) -> None:

@@ -169,7 +169,7 @@ async def test_first_page_warns_when_no_worker_is_running(make: Maker, queue: st
     minted_a_minute_ago = emq.ids.Minter(clock=lambda: emq.ids.unix_ms() - 60_000).mint("JOB")
     await make.conn.queue(queue).enqueue(minted_a_minute_ago, b"")
 
-    assert "waiting jobs and no worker" in (await get(console.Site(make.conn, [queue]), "queue")).body
+    assert "1 waiting job and no worker" in (await get(console.Site(make.conn, [queue]), "queue")).body
 
 
 async def test_requeuing_a_parent_names_its_dead_child(jobs: emq.Queue) -> None:

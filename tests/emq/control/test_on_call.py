@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import re
+import shlex
 import sys
 
 import pytest
@@ -12,10 +13,11 @@ import emq
 from emq import console
 from emq.console.markup import tag
 from emq.console.site import Page, Section
-from emq.keys import Keyspace
+from emq.keys import Keyspace, wake_key
 from tests.emq.control.command import lines, run_here
 from tests.emq.control.console import HOSTILE, ask, call, fail, forms, get, press, scrape, words
 from tests.emq.journals import add_last_run, add_runs, add_worker, runs_of
+from tests.support import accounts
 
 pytestmark = pytest.mark.slow
 
@@ -48,10 +50,12 @@ async def test_the_first_page_and_stats_report_the_same_problems_with_working_li
     for problem in report["problems"]:
         assert problem["message"] in words(page)
         assert problem["message"] in printed
-    links = re.findall(r'</p><a href="/([^"?]*)(?:\?name=(\w+))?"', page.body)
-    assert [(await get(site, path, name=name)).status for path, name in links] == [200] * 5
-    commands = re.findall(rf"emq (\w+) {jobs.name}", printed)
-    assert commands == ["workers", "workers", "repeats", "tasks", "dead"]
+    links = re.findall(r'</p><a href="/([^"?]*)(?:\?task=(\w+))?"', page.body)
+    assert [(await get(site, path, task=task)).status for path, task in links] == [200] * 5
+    commands = [shlex.split(line) for line in re.findall(r"(?m)^    emq (.*)", printed)]
+    assert [command[0] for command in commands] == ["workers", "workers", "repeats", "dead", "dead"]
+    for command in commands:  # as written
+        assert (await asyncio.to_thread(run_here, command, "", 0)).stdout.count("\n") > 1
 
 
 async def test_a_worker_that_polls_slowly_raises_no_warning(emq_, jobs, make, site):
@@ -62,7 +66,7 @@ async def test_a_worker_that_polls_slowly_raises_no_warning(emq_, jobs, make, si
     (report,) = lines(await emq_("stats", "--json"))
 
     assert (report["workers"], report["problems"], report["notes"]) == (1, [], [])
-    assert "All is well" in words(await get(site, "queue"))
+    assert "No problems found" in words(await get(site, "queue"))
 
 
 async def test_many_problems_of_one_kind_do_not_bury_the_others(jobs, site):
@@ -205,13 +209,45 @@ async def test_an_applications_section_keeps_its_path():
 async def test_queues_lists_problems_in_json_too(emq_server):
     async with emq.connect(emq_server) as conn:
         await fail(conn.queue("mail"), call("flaky"))
-        await add_runs(conn.queue("mail"), runs_of("flaky", [1] * 4, 4))
+        await add_runs(conn.queue("mail"), runs_of("flaky", [1] * 4, 4, "dead"))
 
     (row,) = lines(await asyncio.to_thread(run_here, ("queues", "--json", "--url", emq_server), "", 0))
 
     assert [(problem["kind"], problem["subject"]) for problem in row["problems"]] == [
         ("failing_task", "flaky")
     ]
+
+
+@pytest.mark.parametrize("flags", [(), ("--json",)], ids=str)
+async def test_check_exits_with_1_for_a_problem_but_not_for_a_notice(own_real_server, flags):
+    async def run(*more, code):
+        return (
+            await asyncio.to_thread(run_here, ("queues", "--url", conn.url, *flags, *more), "", code)
+        ).stdout
+
+    async with emq.connect(own_real_server.url) as conn:
+        await run("--check", code=0)
+        await add_worker(conn.queue("unused"))
+        await fail(conn.queue("mail"), call("flaky"))
+        assert "unused" not in await run("--check", code=0)
+
+        await conn.command("RPUSH", wake_key("fresh"), 1)  # the queue has no key of its own
+        assert "fresh has unrelayed" in await run("--check", code=1)
+        await run(code=0)
+
+        await conn.command("DEL", wake_key("fresh"))
+        await conn.command("SET", Keyspace("mail").journal + "backlog", "no list")
+        await run("--check", code=1)
+
+
+async def test_advice_reaches_the_same_server_without_showing_a_password(own_real_server):
+    url = accounts.create(own_real_server, accounts.EMQ)
+    async with emq.connect(url) as conn:
+        await conn.queue("mail").admin.pause()
+
+    printed = (await asyncio.to_thread(run_here, ("stats", "mail", "--url", url), "", 0)).stdout
+
+    assert ("emq resume mail --url URL\n" in printed, "PASSWORD" in printed) == (True, False)
 
 
 @pytest.mark.parametrize("flags", [(), ("--json",), ("--counts",), ("--counts", "--json")], ids=str)

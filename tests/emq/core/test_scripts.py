@@ -10,7 +10,7 @@ import pytest
 
 import emq
 from emq.keys import NODE_KEYS, Keyspace
-from emq.monitoring import journal
+from emq.monitoring import facts, journal
 from emq.monitoring.previews import Previews
 from emq.nodes import FIRST_REQUEST_CANDIDATES, NodeKeeper
 from emq.outbox.receipts import Receipts
@@ -128,7 +128,14 @@ def test_every_shared_block_is_used() -> None:
 OWNERS = {
     owner.__name__: owner
     for owner in (emq.Queue, emq.Lanes, Admin, DeadLetters, Flows, LaneSweep, NodeKeeper, Previews, Repeats)
-} | {"journal": journal, "permissions": permissions, "tick": tick, "Receipts": Receipts, "Search": Search}
+} | {
+    "facts": facts,
+    "journal": journal,
+    "permissions": permissions,
+    "tick": tick,
+    "Receipts": Receipts,
+    "Search": Search,
+}
 OWNERS["task_jobs"] = task_jobs
 
 

@@ -5,9 +5,8 @@ from __future__ import annotations
 import pytest
 
 import emq
-from emq.keys import Keyspace, slot
+from emq.keys import Keyspace, slot, wake_key
 from emq.outbox import relay as outbox_relay
-from emq.outbox.waker import wake_key
 from tests.support.relay import distant
 from tests.support.servers import Kind
 from tests.support.topologies import clustered, queues_by_node, tls_server

@@ -15,13 +15,12 @@ from sqlalchemy import MetaData, create_engine
 
 import emq
 from emq.keys import Keyspace
-from emq.monitoring.diagnosis import diagnose
 from emq.monitoring.journal import OTHER_TASKS, read_last_runs, read_tasks, read_workers, write_heartbeat
 from emq.monitoring.metrics import of_worker
 from emq.queue.declarations import Declarations
 from emq.worker.running import tally
 from emq.worker.upkeep import heartbeat
-from tests.emq.journals import add_runs, runs_of, state_of
+from tests.emq.journals import add_runs, problems, runs_of, state_of
 from tests.emq.runtime.conftest import enqueued
 from tests.support.log_events import records
 from tests.support.steps import block_for
@@ -70,7 +69,7 @@ async def test_a_worker_is_listed_with_its_running_job_until_it_stops(
         assert b'"ada"' not in b"".join(await jobs.conn.command("HVALS", keys.journal + "workers"))
         release.set()
 
-    assert (await read_workers(jobs), await diagnose(jobs)) == ([], [])
+    assert (await read_workers(jobs), await problems(jobs)) == ([], [])
 
 
 async def test_counts_match_the_attempts_that_ran(jobs: emq.Queue) -> None:
@@ -149,7 +148,7 @@ async def test_a_blocked_worker_keeps_reporting_and_says_that_it_is_stuck(jobs: 
     async def observe() -> None:
         try:
             async with emq.connect(jobs.conn.url) as conn:
-                found.extend(await until(lambda: diagnose(conn.queue(jobs.name))))
+                found.extend(await until(lambda: problems(conn.queue(jobs.name))))
         finally:
             release.set()
 
@@ -162,7 +161,7 @@ async def test_a_blocked_worker_keeps_reporting_and_says_that_it_is_stuck(jobs: 
         await enqueued(jobs, 1)
         await observing
 
-    assert [problem.kind for problem in found] == ["stuck_worker"]
+    assert [kind for kind, _ in found] == ["stuck_worker"]
 
 
 @pytest.mark.slow
@@ -174,9 +173,9 @@ async def test_a_failing_outbox_is_reported_until_it_recovers(jobs: emq.Queue, t
     async def mail() -> None: ...
 
     async with running(emq.Worker(jobs, emq.tasks(app))):
-        assert [problem.kind for problem in await until(lambda: diagnose(jobs))] == ["stalled_outbox"]
+        assert [kind for kind, _ in await until(lambda: problems(jobs))] == ["stalled_outbox"]
         metadata.create_all(engine)
-        await until(lambda: diagnose(jobs), holds=lambda problems: not problems)
+        await until(lambda: problems(jobs), holds=lambda found: not found)
     engine.dispose()
 
 
@@ -189,7 +188,7 @@ async def test_jobs_run_while_heartbeats_are_refused(
         await until(
             lambda: worker.stats.completed == 3 and bool(records(caplog, "emq.worker.heartbeat_refused"))
         )
-        assert await diagnose(jobs) == []
+        assert await problems(jobs) == []
         await jobs.conn.command("DEL", keys.journal + "workers")
 
     assert await totals(jobs) == {"": (3, 0, "completed")}

@@ -1,0 +1,63 @@
+"""Reads workers, tasks and running jobs in the order in which the commands and the console list them."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from ..errors import EmqError, ServerRefused
+from ..queue.jobs import Queue
+from .display import text, worker_name, worker_state
+from .journal import RunningJob, TaskRow, WorkerRow, read_tasks, read_workers
+
+
+async def ranked_workers(queues: Iterable[Queue]) -> list[WorkerRow]:
+    """Return the workers of these queues, lost and stuck ones first."""
+    return sorted(await read_workers(*queues), key=lambda worker: worker_state(worker) == "alive")
+
+
+async def ranked_tasks(queues: Iterable[Queue]) -> list[TaskRow]:
+    """Return the tasks of these queues: those with the most failures first, and then the slowest."""
+    tasks = [task for queue in queues for task in await read_tasks(queue)]
+    return sorted(tasks, key=lambda task: (-task.total.failures, -task.total.p95_ms))
+
+
+def longest_running(workers: Iterable[WorkerRow]) -> list[tuple[RunningJob, WorkerRow]]:
+    """Return the jobs of the live workers, oldest first."""
+    runs = [(job, worker) for worker in workers if worker.alive for job in worker.running]
+    return sorted(runs, key=lambda run: run[0].started_ms)
+
+
+class Start(NamedTuple):
+    """Where and when a job started."""
+
+    worker: str
+    started_ms: int
+    worker_alive: bool
+
+    @property
+    def place(self) -> str:
+        """The worker's name, marked if it is lost."""
+        return self.worker if self.worker_alive else f"{self.worker} (lost)"
+
+
+async def read_starts(queue: Queue) -> dict[str, Start]:
+    """Return the latest start of each job that a worker has reported as running, or none if the server refuses."""
+    try:
+        runs = [(job, worker) for worker in await read_workers(queue) for job in worker.running]
+    except ServerRefused:
+        return {}
+    runs.sort(key=lambda run: run[0].started_ms)
+    return {job.id: Start(worker_name(worker), job.started_ms, worker.alive) for job, worker in runs}
+
+
+async def describe_extra_run(queue: Queue, repeat: str, id: str) -> str:
+    """Confirm that a repeat's job was enqueued. A run is often missed for lack of a worker, so mention that too."""
+    message = f"Enqueued {text(repeat)} as {id}."
+    with contextlib.suppress(EmqError):  # an error here would invite a second run
+        if not any(worker.alive for worker in await read_workers(queue)):
+            message += (
+                f" It needs a worker for {queue.name}, and none is reporting. An overdue run will happen too."
+            )
+    return message

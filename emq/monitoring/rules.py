@@ -1,0 +1,314 @@
+"""Judges a queue by its progress. Every rule is a pure function of the gathered facts."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Container, Iterator, Sequence
+from itertools import pairwise
+
+from . import thresholds as t
+from .display import format_age, format_count, task_label
+from .facts import Facts, Jobs
+from .findings import Finding, Kind
+from .journal import MINUTE_MS, RunningJob, TaskRow, WorkerRow
+from .work_names import work_name
+
+_SAMPLES = 4
+"""The minutes over which a backlog is judged. The periods of a growing one may also be `_SLOW_PERIOD` minutes long."""
+_SLOW_PERIOD = 5
+
+
+def judge(facts: Facts) -> list[Finding]:
+    """Return the problems and the notices of a queue."""
+    findings = [*_refusal(facts)]
+    if facts.refusal is None or facts.refusal.code == "OOM":  # otherwise heartbeats are refused too
+        for rule in (_absent_workers, _live_workers, _waiting_work, _unknown_tasks, _failures):
+            findings += rule(facts)
+    return [*findings, *_held_jobs(facts)]
+
+
+def _refusal(facts: Facts) -> Iterator[Finding]:
+    if (error := facts.refusal) is not None:
+        cause = (
+            "it is out of memory"
+            if error.code == "OOM"
+            else f"{error.code} {error.message}".partition(". ")[0]
+        )
+        message = f"The queue server refuses new jobs: {cause.rstrip('.')}."
+        yield Finding(facts.queue, message, "stats", Kind.REFUSING_SERVER, error.code)
+
+
+# Workers
+
+
+def _absent_workers(facts: Facts) -> Iterator[Finding]:
+    queue, work = facts.queue, None if facts.alive else _abandoned_work(facts)
+    if work:
+        yield Finding(queue, f"Queue {queue} has {work} and no worker.", "workers", Kind.NO_WORKER, queue)
+    if _keep_crashing(facts):
+        yield _crashes(facts)
+        return
+    for worker in facts.lost:
+        name = f"{worker.host}:{worker.pid}"
+        message = f"Worker {name} stopped reporting without shutting down."
+        yield Finding(queue, message, "workers", Kind.LOST_WORKER if work else None, name, worker.seen_ms)
+
+
+def _abandoned_work(facts: Facts) -> str | None:
+    """Describe what a worker would have done by now, unless one without heartbeats may be serving the queue."""
+    ages, backlog = facts.snapshot.ages, facts.backlog
+    is_restarting = facts.now_ms - (facts.stopped_ms or 0) < t.ABANDONED_MS
+    if backlog.is_leased or facts.has_moved or facts.snapshot.paused or is_restarting:
+        return None
+    if backlog.due and max(ages.pending or 0, ages.in_lanes or 0) > t.ABANDONED_MS:
+        return format_count(backlog.due, "waiting job")
+    late_ms = (facts.now_ms - schedule.due_ms for schedule in facts.schedules.values())
+    if max(ages.overdue or 0, ages.lapsed or 0, *late_ms) > t.OVERDUE_MS:
+        return "overdue jobs"
+    if facts.woken_ms is not None and facts.now_ms - facts.woken_ms > t.ABANDONED_MS:
+        return "unrelayed outbox commits"
+    return None
+
+
+def _keep_crashing(facts: Facts) -> bool:
+    """Tell a series of crashes from one event, such as a machine that failed or a deploy that killed its workers."""
+    lost = facts.lost
+    if len(lost) < t.CRASHES or facts.now_ms - _last_seen(lost) > t.WINDOW_MINUTES * MINUTE_MS:
+        return False
+    generations, last_seen_ms = 0, 0
+    for worker in sorted(lost, key=lambda worker: worker.seen_ms):
+        if worker.started_ms > last_seen_ms:
+            generations, last_seen_ms = generations + 1, worker.seen_ms
+    return max([generations, *(suspect.lapses for suspect in facts.suspects)]) >= t.CRASHES
+
+
+def _crashes(facts: Facts) -> Finding:
+    queue, task, lost = facts.queue, "", facts.lost
+    message = f"Workers keep crashing: {len(lost):,} were lost in {_minutes(t.CRASH_MEMORY_MS)}."
+    if facts.suspects:
+        lapses, queue, task, id = max(facts.suspects)
+        message += (
+            f" {_name(queue, task)} in queue {queue} is the suspect: "
+            f"its job {id} was interrupted {format_count(lapses, 'time')}."
+        )
+    elif running := Counter(job.task for worker in lost for job in worker.running):
+        task = max(running, key=running.__getitem__)
+        message += f" {_name(queue, task)} in queue {queue} was running most often."
+    return Finding(queue, message, "workers", Kind.CRASHING_WORKERS, task or queue, _last_seen(lost))
+
+
+def _last_seen(workers: Sequence[WorkerRow]) -> int:
+    return max(worker.seen_ms for worker in workers)
+
+
+def _live_workers(facts: Facts) -> Iterator[Finding]:
+    for worker in facts.alive:
+        name = f"{worker.host}:{worker.pid}"
+        if worker.stuck:
+            message = f"Worker {name} is stuck: {worker.stuck}."
+            yield Finding(facts.queue, message, "workers", Kind.STUCK_WORKER, name)
+        if worker.outbox_problem:
+            message = f"The outbox of worker {name} is stalled: {worker.outbox_problem.rstrip('.')}."
+            yield Finding(facts.queue, message, "workers", Kind.STALLED_OUTBOX, name)
+
+
+# Work that waits
+
+
+def _waiting_work(facts: Facts) -> Iterator[Finding]:
+    """Yield the hung runs, and then a backlog that they do not explain."""
+    queue, hung = facts.queue, [*_hung_runs(facts)]
+    yield from hung
+    if not facts.alive or any(finding.urgent for finding in hung):
+        return
+    if _is_stalled(facts):
+        waiting = format_count(facts.backlog.due, "waiting job")
+        message = (
+            f"Queue {queue} has {waiting} and free slots, but no job has finished for {_SAMPLES} minutes."
+        )
+        yield Finding(queue, message, "workers", Kind.STALLED_QUEUE, queue)
+    elif growth := _growth(facts, 1) or _growth(facts, _SLOW_PERIOD):
+        message = f"The backlog of queue {queue} keeps growing: {growth}."
+        yield Finding(queue, message, "pending", Kind.GROWING_BACKLOG, queue)
+
+
+def _hung_runs(facts: Facts) -> Iterator[Finding]:
+    """Yield a finding for each task that hangs. An older worker's run may have a timeout or progress."""
+    blocked = {schedule.blocker: name for name, schedule in facts.schedules.items()}
+    by_task: defaultdict[str, list[RunningJob]] = defaultdict(list)
+    for job in (job for worker in facts.alive if worker.reports_health for job in worker.running):
+        last_run = facts.schedules[blocked[job.id]].last_run if job.id in blocked else None
+        usual_ms = max(facts.usual_ms.get(job.task, 0), last_run.duration_ms if last_run else 0)
+        quiet_ms = facts.now_ms - (job.progress_ms or job.started_ms)
+        if job.timeout_ms is None and quiet_ms > max(t.HUNG_MS, t.HUNG_FACTOR * usual_ms):
+            by_task[job.task].append(job)
+    hung = [job for runs in by_task.values() for job in runs]
+    in_slots, in_lanes = _wait_for_slots(facts, {job.id for job in hung}), Counter(job.lane for job in hung)
+    for task, runs in sorted(by_task.items(), key=lambda item: -len(item[1])):
+        effects = [in_slots] if in_slots else []
+        for job in runs if not facts.snapshot.paused else ():
+            depth, limit = facts.lanes.get(job.lane or "", (0, 0))
+            if depth and facts.backlog.due and in_lanes[job.lane] >= limit:
+                effects.append(f"Its lane is at its limit, with {format_count(depth, 'job')} waiting.")
+            if job.id in blocked:
+                effects.append(f"Schedule {blocked[job.id]} skips its runs meanwhile.")
+        message = (
+            f"{_name(facts.queue, task)} in queue {facts.queue} has {format_count(len(runs), 'run')} without "
+            f"progress for over {_minutes(t.HUNG_MS)}. {effects[0] if effects else 'Nothing is held up.'}"
+        )
+        kind, started_ms = Kind.HUNG_RUNS if effects else None, min(job.started_ms for job in runs)
+        yield Finding(facts.queue, message, "active", kind, task, started_ms, task_label(task))
+
+
+def _wait_for_slots(facts: Facts, hung_ids: Container[str]) -> str | None:
+    """Describe the jobs that find no free slot, if hung runs have taken at least half of the slots."""
+    serving = [worker for worker in facts.alive if not worker.stopping]
+    slots = sum(worker.slots for worker in serving)
+    hung_slots = sum(  # a worker lists only its oldest jobs, and a slot may hold a batch
+        worker.busy * sum(job.id in hung_ids for job in worker.running) / len(worker.running)
+        for worker in serving
+        if worker.running
+    )
+    if not facts.backlog.due or sum(worker.busy for worker in serving) < slots or 2 * hung_slots < slots:
+        return None
+    reason = "No slot is free" if serving else "Every worker is stopping"
+    return f"{reason}, with {format_count(facts.backlog.due, 'job')} waiting."
+
+
+def _is_stalled(facts: Facts) -> bool:
+    """Return whether workers leave jobs waiting for no visible reason. A serial one may be busy in another queue."""
+    backlog, samples = facts.backlog, [facts.samples.get(age) for age in range(1, _SAMPLES + 1)]
+    stood_still = all(
+        each and 0 < each.due <= backlog.due and each.finished == backlog.finished for each in samples
+    )
+    has_room = any(
+        each.busy < each.slots and not (each.stopping or each.serial or each.stuck) for each in facts.alive
+    )
+    has_failures = any(jobs.failed for minutes in facts.recent.values() for jobs in minutes)
+    return stood_still and backlog.is_claimable and has_room and not has_failures
+
+
+def _growth(facts: Facts, period: int) -> str | None:
+    """Describe a backlog that keeps growing. Each period counts with its lowest sample, so that batches do not."""
+    newest = 0 if 0 in facts.samples else 1
+    ages = range(newest, newest + (_SAMPLES + 1) * period)
+    if not all(age in facts.samples for age in ages):
+        return None
+    lows = [
+        min(facts.samples[age].due for age in ages[at : at + period]) for at in range(0, len(ages), period)
+    ]
+    now, first = facts.backlog, facts.samples[ages[-1]]
+    rises, finished = sum(later > earlier for later, earlier in pairwise(lows)), now.finished - first.finished
+    has_grown = lows[0] - lows[-1] >= max(t.GROWTH_JOBS, t.GROWTH_SHARE * finished)
+    if not (min(lows) and has_grown and rises >= _SAMPLES - 1 and min(now.due, lows[0]) > lows[1]):
+        return None
+    return f"from {lows[-1]:,} to {now.due:,} jobs in {ages[-1]} minutes, while {finished:,} finished"
+
+
+def _held_jobs(facts: Facts) -> Iterator[Finding]:
+    """Yield what keeps jobs from running although the workers are healthy."""
+    queue, snapshot = facts.queue, facts.snapshot
+    counts, parent_ms = snapshot.counts, snapshot.ages.parents or 0
+    if snapshot.paused:
+        yield Finding(queue, f"Queue {queue} is paused.", "resume")
+    if snapshot.held:
+        yield Finding(
+            queue, f"Queue {queue} has {format_count(snapshot.held, 'job')} in paused lanes.", "lanes"
+        )
+    if facts.backlog.rated:
+        message = f"A rate limit holds back {format_count(facts.backlog.rated, 'job')} in queue {queue}."
+        yield Finding(queue, message, "stats" if snapshot.rate else "lanes")
+    if parent_ms > t.STUCK_PARENT_MS and not (counts.waiting or counts.active or counts.scheduled):
+        message = (
+            f"A parent in queue {queue} has waited {format_age(parent_ms)} for children that are dead, "
+            "in other queues or were never enqueued."
+        )
+        yield Finding(queue, message, "parents")
+    if counts.dead:
+        yield Finding(queue, f"Queue {queue} has {format_count(counts.dead, 'dead letter')}.", "dead")
+
+
+# Tasks and schedules
+
+
+def _unknown_tasks(facts: Facts) -> Iterator[Finding]:
+    for task, waited_ms in sorted(facts.unknown.items()):
+        message = (
+            f"Jobs of task {task_label(task)} in queue {facts.queue} keep coming back, "
+            "because the workers do not know the task or reject its arguments."
+        )
+        kind = Kind.UNKNOWN_TASK if waited_ms > t.LASTING_MS else None
+        yield Finding(facts.queue, message, "scheduled", kind, task, task=task_label(task))
+
+
+def _failures(facts: Facts) -> Iterator[Finding]:
+    queue, reported_ids = facts.queue, set()
+    for task in facts.tasks:
+        if evidence := _failure_of(facts, task):
+            reported_ids.add(task.last_run.id)
+            message = f"{_name(queue, task.name)} in queue {queue} is failing: {evidence}."
+            has_died = (
+                any(jobs.dead for jobs in facts.recent.get(task.name, ())) or task.last_run.outcome == "dead"
+            )
+            topic = "dead" if has_died else "scheduled"
+            yield Finding(
+                queue,
+                message,
+                topic,
+                Kind.FAILING_TASK,
+                task.name,
+                task.last_failure_ms,
+                task_label(task.name),
+            )
+    overdue_ms = max(t.OVERDUE_MS, 2 * min((worker.poll_ms for worker in facts.alive), default=0))
+    for name, (due_ms, run, _) in facts.schedules.items():
+        if facts.now_ms - due_ms > overdue_ms:
+            message = f"Schedule {name} in queue {queue} is overdue."
+            yield Finding(queue, message, "repeats", Kind.OVERDUE_SCHEDULE, name, due_ms)
+        if run and run.outcome == "dead" and run.id not in reported_ids:
+            message = f"The last run of schedule {name} in queue {queue} failed."
+            yield Finding(queue, message, "repeats", Kind.FAILED_SCHEDULE, name, run.ended_ms)
+
+
+def _failure_of(facts: Facts, task: TaskRow) -> str | None:
+    """Describe how a task fails. This counts jobs rather than runs, because one bad job may be tried many times."""
+    counts, quiet_ms = facts.snapshot.counts, facts.now_ms - (task.last_failure_ms or 0)
+    if quiet_ms > (t.FAILURE_MEMORY_MS if counts.dead or counts.scheduled else MINUTE_MS):
+        return None
+    successes, streak = task.total.runs - task.total.failures, facts.streaks.get(task.name)
+    if task.last_run.outcome == "dead" and not successes and task.total.runs >= t.FAILED_JOBS:
+        return f"its last {task.total.runs:,} runs failed"
+    if streak and task.last_run.outcome != "completed" and facts.now_ms - streak.since_ms > t.LASTING_MS:
+        stops_schedule = any(schedule.blocker == task.last_run.id for schedule in facts.schedules.values())
+        is_widespread = streak.jobs >= t.FAILED_JOBS or streak.jobs > t.FAILED_SHARE * successes
+        if streak.runs >= t.FAILED_RUNS and (is_widespread or stops_schedule):
+            return f"its last {streak.runs:,} runs failed"
+    minutes = facts.recent.get(task.name, ())
+    total, latest = _add(minutes), _add(minutes[:2])
+    if total.dead >= t.FAILED_RUNS and _many_died(total) and _many_died(latest):
+        return f"{total.dead:,} of its last {total.dead + total.completed:,} jobs died"
+    bad_minutes = sum(map(_most_failed, minutes))
+    if total.failed >= t.FAILED_RUNS and bad_minutes * MINUTE_MS > t.LASTING_MS and _most_failed(latest):
+        return f"{total.failed:,} jobs failed in {t.WINDOW_MINUTES} minutes, and only {total.completed:,} completed"
+    return None
+
+
+def _add(minutes: Sequence[Jobs]) -> Jobs:
+    return Jobs(*map(sum, zip(*minutes, strict=True)))
+
+
+def _many_died(jobs: Jobs) -> bool:
+    return jobs.dead >= t.FAILED_SHARE * (jobs.dead + jobs.completed)
+
+
+def _most_failed(jobs: Jobs) -> bool:
+    return jobs.failed > 2 * jobs.completed
+
+
+def _name(queue: str, task: str) -> str:
+    name = work_name(queue, task)
+    return "The handler" if name == task_label("") else f"Task {name}"
+
+
+def _minutes(ms: int) -> str:
+    return f"{ms // MINUTE_MS} minutes"

@@ -1,0 +1,33 @@
+"""The thresholds of the health rules. docs/emq/health.md states them, and none is a setting."""
+
+from .journal import HOUR_MS, MINUTE_MS
+
+WINDOW_MINUTES = 5
+"""The minutes whose jobs count as recent, including the current one."""
+
+LASTING_MS = 3 * MINUTE_MS
+"""How long failures or an unknown task must last. A short outage or a deploy ends sooner."""
+
+UNCLAIMED_MS = 5_000
+ABANDONED_MS = 30_000
+"""How long work waits without a worker until it is worth a note, and until it is a problem."""
+
+OVERDUE_MS = MINUTE_MS
+STUCK_PARENT_MS = HOUR_MS
+
+HUNG_MS = 4 * MINUTE_MS
+HUNG_FACTOR = 2
+"""A run without a timeout hangs once it has shown no progress for HUNG_MS, and for this multiple of its usual time."""
+
+GROWTH_JOBS = 10
+GROWTH_SHARE = 0.1
+"""A growing backlog has gained this many jobs, and this share of the jobs that finished meanwhile."""
+
+FAILED_JOBS = 3
+FAILED_RUNS = 5
+FAILED_SHARE = 0.1
+FAILURE_MEMORY_MS = HOUR_MS
+"""How long a task that does not run again counts as failing."""
+
+CRASHES = 3
+CRASH_MEMORY_MS = 15 * MINUTE_MS

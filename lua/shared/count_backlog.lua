@@ -1,0 +1,59 @@
+local SAMPLE_LANES = 500
+
+-- Return whether a queue's own rate limit holds its jobs back. A short period is seldom quite full at one instant.
+local function is_used_up(rate)
+  local jobs, period = string.match(rate or '', '^(%d+) (%d+)$')
+  local used = 0
+  for expiry, count in string.gmatch(jobs and redis.call('GET', base .. 'taken') or '', '(%d+) (%d+)') do
+    used = used + (tonumber(expiry) > now and tonumber(count) or 0)
+  end
+  return jobs and used >= jobs * (tonumber(period) <= 10000 and 0.8 or 1)
+end
+
+-- Return the number of jobs in these lanes that are due, and the number that a rate holds back.
+local function count_lanes(groups)
+  local due, rated = 0, 0
+  if #groups > 0 then
+    local paused = redis.call('SMISMEMBER', base .. 'paused', unpack(groups))
+    local resting = redis.call('ZMSCORE', base .. 'resting', unpack(groups))
+    local blockers = redis.call('HMGET', base .. 'gordered', unpack(groups))
+    for i, group in ipairs(groups) do
+      local is_blocked = blockers[i] and redis.call('ZSCORE', base .. 'schedule', blockers[i])
+      local depth = paused[i] == 0 and not is_blocked and redis.call('ZCARD', base .. 'g:' .. group .. ':pending') or 0
+      if resting[i] and tonumber(resting[i]) > now - 1000 then
+        rated = rated + depth
+      else
+        due = due + depth
+      end
+    end
+  end
+  return due, rated
+end
+
+-- Return the number of due jobs, which only need a worker's attention, and the number that a rate holds back. Jobs that
+-- are paused, or behind a retry in an ordered lane, are neither. Beyond SAMPLE_LANES, the numbers are estimates. SSCAN
+-- picks much the same lanes each time, so that two estimates can be compared.
+local function count_backlog()
+  local meta = redis.call('HMGET', base .. 'meta', 'paused', 'rate')
+  if meta[1] then
+    return 0, 0
+  end
+  local sample = redis.call('SSCAN', base .. 'groups', 0, 'COUNT', SAMPLE_LANES)[2]
+  local scale = redis.call('SCARD', base .. 'groups') / math.max(1, #sample)
+  local due, rated = count_lanes(sample)
+  local ring, unlisted = redis.call('LRANGE', base .. 'ring', 0, SAMPLE_LANES - 1), {}
+  for i, is_listed in ipairs(#ring > 0 and redis.call('SMISMEMBER', base .. 'groups', unpack(ring)) or {}) do
+    unlisted[#unlisted + 1] = is_listed == 0 and ring[i] or nil -- EchoMQ's producers do not write `groups`
+  end
+  due = math.ceil(due * scale) + count_lanes(unlisted) + redis.call('ZCARD', base .. 'pending')
+  rated = math.ceil(rated * scale)
+  if is_used_up(meta[2]) then
+    return 0, due + rated
+  end
+  return due, rated
+end
+
+local function count_finished()
+  local completed = redis.call('HGET', base .. 'metrics:completed', 'count')
+  return tonumber(completed or '0') + tonumber(redis.call('HGET', base .. 'metrics:failed', 'count') or '0')
+end
