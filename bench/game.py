@@ -39,18 +39,18 @@ class Plan:
     """The size of each run.
 
     Attributes:
-        capacity_rates, capacity_s: the guesses per second that are offered in turn until the bot falls behind, and
-            for how long.
+        capacity_rates: the guesses per second that are offered in turn, until the bot falls behind.
+        overload_s: the length of each of those runs in chats.
         load_s: the length of a chat run below capacity. It must exceed the length of a game (about 36 s), so that the
             run includes the cost of starting new games.
-        app_s: the same in the Mini App, whose players start at different points of a game.
+        app_s: the length of every Mini App run. Under overload, it must outlast the games that are open at its start.
         capped_s: the length of a run under a bot-wide limit. It must span several backoffs to show their cost.
         steady_rate, overload_rate: the rates at which two versions' latency and peak throughput are compared.
         overload_players: the number of players in the overload runs and in the CPU profile, which uses the same rate.
     """
 
     capacity_rates: Sequence[int] = (600, 1_200, 2_400, 4_800)
-    capacity_s: int = 15
+    overload_s: int = 15
     soak_rate: int = 500
     load_s: int = 45
     profile_s: int = 15
@@ -66,12 +66,12 @@ class Plan:
     overload_players: int = 1_500
     soak_s: int = 600
     group_s: int = 300
-    app_s: int = 20
+    app_s: int = 25
 
 
 SMOKE = Plan(
     capacity_rates=(20,),
-    capacity_s=3,
+    overload_s=3,
     soak_rate=30,
     load_s=6,
     profile_s=5,
@@ -120,7 +120,7 @@ def swarm(options: Raw, database: str = SQLITE, python: str | None = None) -> Ra
 
 def load(plan: Plan) -> Raw:
     """Measure the capacity in private chats with production defaults, and the latency at a share of it."""
-    return _at_share_of_capacity(_PRIVATE_CHAT_OPTIONS, plan, plan.load_s)
+    return _at_share_of_capacity(_PRIVATE_CHAT_OPTIONS, plan.capacity_rates, plan.overload_s, plan.load_s)
 
 
 def scenarios(plan: Plan) -> Raw:
@@ -140,7 +140,8 @@ def scenarios(plan: Plan) -> Raw:
 
 def miniapp(plan: Plan) -> Raw:
     """Measure the Mini App's capacity, its latency at a share of that, and the size of its first page load."""
-    return _at_share_of_capacity({"miniapp": True}, plan, plan.app_s) | {"first_load": first_load.measure()}
+    runs = _at_share_of_capacity({"miniapp": True}, plan.capacity_rates, plan.app_s, plan.app_s)
+    return runs | {"first_load": first_load.measure()}
 
 
 def soak(plan: Plan) -> Raw:
@@ -198,20 +199,20 @@ def cpu_profile(plan: Plan) -> Raw:
     }
 
 
-def _at_share_of_capacity(options: Raw, plan: Plan, seconds: int) -> Raw:
+def _at_share_of_capacity(options: Raw, rates: Sequence[int], overload_s: int, seconds: int) -> Raw:
     """On each database, overload the bot, and then offer it a share of the rate that it answered."""
     overloads, runs = [], []
     for database in available_kinds():
-        overloads.append(overload := _overload(options, plan, database))
+        overloads.append(overload := _overload(options, rates, overload_s, database))
         rate = max(1, round(CAPACITY_SHARE * overload["report"]["rate_in_window"]))
         runs.append(swarm(options | _offer(rate, seconds), database))
     return {"overload": overloads, "runs": runs}
 
 
-def _overload(options: Raw, plan: Plan, database: str) -> Raw:
+def _overload(options: Raw, rates: Sequence[int], seconds: int, database: str) -> Raw:
     """Return the first run in which the bot falls behind, or else the one at the highest rate."""
-    for rate in plan.capacity_rates:
-        run = swarm(options | _offer(rate, plan.capacity_s, _OVERLOAD_PLAYERS_PER_RATE), database)
+    for rate in rates:
+        run = swarm(options | _offer(rate, seconds, _OVERLOAD_PLAYERS_PER_RATE), database)
         if not checks.kept_up(run):
             break
     return run

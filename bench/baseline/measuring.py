@@ -20,8 +20,6 @@ from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.report import Report, Snapshot
 from codemojex.swarm.setup import InProcessSetup
 
-NEAR_LATENCY_MS = 10
-
 _KEPT_REQUESTS = 10_000  # more than a quiet run makes
 
 
@@ -61,16 +59,14 @@ async def compare(plan: Plan) -> Raw:
         "plan": asdict(plan),
         "aiogram": version(AIOGRAM),
         "latency_ms": LATENCY_MS,
-        "near_latency_ms": NEAR_LATENCY_MS,
         "quiet": {bot.name: await _quiet(bot, plan) for bot in bots},
-        "near": {bot.name: await _peak(bot, plan, NEAR_LATENCY_MS) for bot in bots},
-        "polling": {bot.name: await _peak(bot, plan, LATENCY_MS) for bot in bots},
-        "webhook": {ours.name: await _peak(ours, plan, LATENCY_MS, webhook=True)},
+        "polling": {bot.name: await _peak(bot, plan) for bot in bots},
+        "webhook": {ours.name: await _peak(ours, plan, webhook=True)},
     }
 
 
 async def _quiet(bot: Contender, plan: Plan) -> Raw:
-    async with _system(bot, LATENCY_MS, kept_requests=_KEPT_REQUESTS) as (telegram, pid):
+    async with _system(bot, kept_requests=_KEPT_REQUESTS) as (telegram, pid):
         await asyncio.sleep(plan.settle_s)
         before = Usage.of(pid)
         await asyncio.sleep(plan.idle_s)
@@ -83,19 +79,19 @@ async def _quiet(bot: Contender, plan: Plan) -> Raw:
     }
 
 
-async def _peak(bot: Contender, plan: Plan, latency_ms: int, *, webhook: bool = False) -> Raw:
-    async with _system(bot, latency_ms, webhook=webhook) as (telegram, pid):
+async def _peak(bot: Contender, plan: Plan, *, webhook: bool = False) -> Raw:
+    async with _system(bot, webhook=webhook) as (telegram, pid):
         return await _MeteredRun(telegram, pid, plan.peak_rate, plan.peak_s, plan.peak_players).measure()
 
 
 @contextlib.asynccontextmanager
 async def _system(
-    bot: Contender, latency_ms: int, *, webhook: bool = False, kept_requests: int = 0
+    bot: Contender, *, webhook: bool = False, kept_requests: int = 0
 ) -> AsyncIterator[tuple[LocalTelegram, int]]:
-    print(f"  {bot.name}, {latency_ms} ms, {'webhook' if webhook else 'polling'}", flush=True)
+    print(f"  {bot.name}, {'webhook' if webhook else 'polling'}", flush=True)
     options = Options(
-        latency_s=latency_ms / 1_000,
-        webhook_latency_s=latency_ms / 1_000,
+        latency_s=LATENCY_MS / 1_000,
+        webhook_latency_s=LATENCY_MS / 1_000,
         history=False,
         keep_requests=kept_requests,
         keep_messages=20,

@@ -46,7 +46,7 @@ class Plan:
 
     contenders: Sequence[Contender] = (APP, DJANGO, *PEERS)
     rounds: int = 3
-    seconds: float = 1.5
+    seconds: float = 1.2
     pickups: int = 15
 
 

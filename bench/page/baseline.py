@@ -18,9 +18,8 @@ _ROWS = (
     ("Quiet: Bot API calls until the result appears", "quiet", "calls_until_result", ".2f"),
     ("Quiet: memory, MiB", "quiet", "mib", ",.0f"),
     ("Peak: guesses/s", "polling", "rate", ",.0f"),
-    ("Peak, Telegram nearby: guesses/s", "near", "rate", ",.0f"),
-    ("Peak, Telegram nearby: CPU time per guess, ms", "near", "cpu_ms_per_guess", ".2f"),
-    ("Peak, Telegram nearby: memory, MiB", "near", "mib", ",.0f"),
+    ("Peak: CPU time per guess, ms", "polling", "cpu_ms_per_guess", ".2f"),
+    ("Peak: memory, MiB", "polling", "mib", ",.0f"),
     ("Idle: share of a core", "quiet", "idle_cpu_share", ".2%"),
     ("Idle: wake-ups per second", "quiet", "idle_wakeups_per_s", ".1f"),
 )
@@ -45,7 +44,6 @@ def section(data: Raw) -> str:
         f"{plan['quiet_s']} s, with Telegram {latency_ms} ms away. Latency cannot fall below that round trip.\n"
         f"At the peak, {plan['peak_players']:,} players guess as fast as they are answered for {plan['peak_s']} s. "
         f"Both bots poll; with a webhook, ours answers {format_rate(data['webhook'][OURS]['rate'])} guesses/s.\n"
-        f"With Telegram nearby, at {data['near_latency_ms']} ms, only the CPU limits the rate. "
         f"At {latency_ms} ms, Telegram delivers at most {_POLL_SIZE * 1000 / latency_ms:,.0f} updates/s; "
         "see [Throughput limits](../docs/operating/scale.md#throughput-limits).",
     )

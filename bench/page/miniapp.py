@@ -63,8 +63,7 @@ def section(data: Raw) -> str:
         ),
         "On PostgreSQL, reads such as the session and the stats fall behind first, because each of their statements "
         "waits for the busy event loop, while guesses share theirs.\n"
-        "Most reads then time out, and players cannot start their next game. "
-        "The capacity is therefore a peak, which a longer overload would not sustain.",
+        "Most reads then time out, and players cannot start their next game until the load falls.",
     )
 
 
