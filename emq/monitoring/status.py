@@ -105,9 +105,9 @@ class Status:
             return f"No problems found, and {waiting}. {older} before 0.7.0 cannot report whether work moves."
         minutes = [jobs for each in self.facts for task in each.recent.values() for jobs in task]
         finished = sum(jobs.completed + jobs.dead for jobs in minutes)
-        is_moving = not any(each.backlog.due and not each.recent for each in self.facts)
+        is_well = not (self.findings or any(each.backlog.due and not each.recent for each in self.facts))
         return (
-            f"{'All is well' if is_moving else 'No problems found'}: {format_count(len(alive), 'worker')} finished "
+            f"{'All is well' if is_well else 'No problems found'}: {format_count(len(alive), 'worker')} finished "
             f"{format_count(finished, 'job')} in {WINDOW_MINUTES} minutes, and {waiting}."
         )
 

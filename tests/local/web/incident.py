@@ -22,8 +22,8 @@ _TASKS = {
 
 
 async def stage(conn: emq.Connector) -> None:
-    """Record a day of runs, 300 dead letters, a lost worker and a missed report. Then run jobs until cancelled."""
-    rng, default, reports = random.Random(1), conn.queue("default"), conn.queue("reports")
+    """Record a day of runs, 300 dead letters, a lost worker and a missed report. Then run and hang until cancelled."""
+    rng, (default, media, reports) = random.Random(1), map(conn.queue, ("default", "media", "reports"))
     for hours_ago in range(24, -1, -1):
         for name in ("default", "media"):
             entries = [_hour_of(task, hours_ago, rng) for task in _TASKS if _TASKS[task][0] == name]
@@ -34,15 +34,19 @@ async def stage(conn: emq.Connector) -> None:
     await fail(default, *[mail] * 135, error="SMTPServerDisconnected: Connection unexpectedly closed")
     await reports.repeats.every("task:nightly_report", 24 * HOUR_MS, call("nightly_report"))
     await conn.command("ZINCRBY", Keyspace("reports").repeat, -49 * HOUR_MS // 2, "task:nightly_report")
-    await conn.command("SADD", Keyspace("reports").declarations, "task:nightly_report")
     await add_last_run(reports, "task:nightly_report", ago_ms=49 * HOUR_MS // 2)
-    await add_worker(reports, "batch-1", 4121, silent_ms=HOUR_MS * 3 // 4)
+    await add_worker(reports, "batch-1", 4121, silent_ms=HOUR_MS // 6)
+    await add_runs(default, ("jobs", "send_mail", "0 150 150", "150 150"))
+    await media.enqueue_many([(id, call("export_catalog")) for id in emq.mint_many("JOB", 16)])
+    hung = [(job.id, "export_catalog", 420_000) for job in await media.claim_batch(16, lease_ms=HOUR_MS)]
     while True:
-        for queue in (default, conn.queue("media")):
-            for host in ("web-1", "web-2"):
-                await add_worker(queue, host)
-            await queue.enqueue_many([(id, mail) for id in emq.mint_many("JOB", rng.randint(1, 9))])
-            await queue.complete_many(await queue.claim_batch(rng.randint(1, 10)))
+        await add_worker(media, "web-1", busy=16, running=hung)
+        await add_runs(default, runs_of("send_mail", [60], 1, "failed"))
+        for host in ("web-1", "web-2"):
+            await add_worker(default, host)
+        for queue, most in ((default, 9), (media, 2)):
+            await queue.enqueue_many([(id, mail) for id in emq.mint_many("JOB", rng.randint(1, most))])
+        await default.complete_many(await default.claim_batch(rng.randint(1, 10)))
         await asyncio.sleep(1)
 
 
