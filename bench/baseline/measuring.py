@@ -43,7 +43,7 @@ class Plan:
     peak_players: int = 1_500
 
 
-SMOKE = Plan(settle_s=0, idle_s=1, quiet_s=4, peak_s=4, peak_rate=30, peak_players=60)
+SMOKE = Plan(settle_s=0, idle_s=1, quiet_s=4, peak_s=4, peak_rate=30, peak_players=200)
 
 
 async def compare(plan: Plan) -> Raw:
