@@ -68,11 +68,12 @@ async def _run_task_action(queue: Queue, action: str, request: Request) -> str:
     jobs = await task_jobs.find(queue, task)
     ids = jobs.retrying if action == "retry-task" else jobs.removable(delayed=bool(request.one("delayed")))
     ids = [id for id in ids if id <= newest_id]  # newer jobs were not counted
+    label = text(work_name(queue.name, task))
     if action == "retry-task":
-        return f"Retrying {format_count(await task_jobs.retry_now(queue, ids), 'job')} of {text(task)} now."
+        return f"Retrying {format_count(await task_jobs.retry_now(queue, ids), 'job')} of {label} now."
     count, running_count = await task_jobs.remove(queue, ids)
     kept = f" Kept {running_count:,} that had started." if running_count else ""
-    return f"Removed {format_count(count, 'job')} of {text(task)}.{kept}"
+    return f"Removed {format_count(count, 'job')} of {label}.{kept}"
 
 
 async def _run_job_action(queue: Queue, id: str, action: str) -> str:

@@ -99,7 +99,7 @@ async def _job_list(queue: Queue, state: ListedState, request: Request, sample: 
         return pages.dead_letters.groups(name, await search.dead_groups(selection), Pager(query))
 
     async def actions() -> Html:
-        return pages.jobs.task_actions(query["task"], await task_jobs.find(queue, query["task"]))
+        return pages.jobs.task_actions(name, query["task"], await task_jobs.find(queue, query["task"]))
 
     async def rows() -> Html:
         ids = await search.browse_ids(state, selection, pages.parts.JOBS_PER_PAGE, before)

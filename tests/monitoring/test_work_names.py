@@ -24,7 +24,7 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture
 async def settings(valkey_url, sqlite_url, queue):
-    """The settings of a game whose queues have had runs. Its second shard has a running job and a dead letter."""
+    """The settings of a game with recorded runs. Its second shard has a running job, a retry and a dead letter."""
     shard = shard_names(queue, 2)[1]
     names = {"guess_queue": queue, "guess_shards": "2", "notify_queue": f"{queue}.notify"}
     async with emq.connect(valkey_url) as conn:
@@ -34,6 +34,7 @@ async def settings(valkey_url, sqlite_url, queue):
         await add_runs(conn.queue(queue), runs_of("named", [1]))
         await add_worker(conn.queue(shard), busy=1, running=[(emq.mint("JOB"), "", 9_000)])
         await fail(conn.queue(shard), "{}")
+        await fail(conn.queue(shard), "{}", max_attempts=2)
     servers = {"REDIS_URL": valkey_url, "DATABASE_URL": sqlite_url, "TELEGRAM_TOKEN": "7:token"}
     return servers | {name.upper(): value for name, value in names.items()}
 
@@ -61,6 +62,7 @@ async def test_the_console_names_the_work_and_its_links_lead_to_the_jobs(setting
         )
         assert ">coaching<" not in (found := show("/tasks?name=scor"))
         assert "Task scoring" in follow(found, "scoring")
+        assert "1 job of scoring" in show(f"/queue/{shard_names(queue, 2)[1]}/scheduled?task=%28no+task%29")
         assert "Task scoring" in follow(show("/workers"), "scoring")
         assert "SMTPError" in follow(show(f"/queue/{shard_names(queue, 2)[1]}/dead"), "scoring")
     finally:

@@ -10,6 +10,7 @@ from ...ids import parse
 from ...monitoring.display import describe_lane, format_count, text
 from ...monitoring.fleet import Start
 from ...monitoring.previews import Excerpt
+from ...monitoring.work_names import work_name
 from ...queue.dead_letter_log import task_name
 from ...queue.search import Selection
 from ...queue.settling import ERROR_LENGTH
@@ -76,11 +77,11 @@ def jobs(
     )
 
 
-def task_actions(task: str, jobs: TaskJobs) -> Html:
+def task_actions(queue: str, task: str, jobs: TaskJobs) -> Html:
     """Render the counts of a task's unfinished jobs, and buttons that retry or remove them."""
 
     def form(verb: str, action: str, ids: Sequence[str], note: str, style: str, **fields: str) -> Content:
-        question = f"{verb} {format_count(len(ids), 'job')} of {text(task)} {note}"
+        question = f"{verb} {format_count(len(ids), 'job')} of {text(work_name(queue, task))} {note}"
         submit = button(f"{verb} {len(ids):,}", action, confirm=question, key="".join(fields), class_=style)
         return row_form(submit, task=quote(task), newest=max(ids), **fields) if ids else None
 
