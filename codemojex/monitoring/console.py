@@ -18,11 +18,14 @@ from sqlalchemy import Connection
 import emq
 from codemojex.config.settings import Settings
 from codemojex.monitoring.checks.machine import MachineChecks
-from codemojex.monitoring.findings import Finding
+from codemojex.monitoring.checks.progress import role_finding
+from codemojex.monitoring.findings import EarlyWarning, Finding
 from codemojex.monitoring.health import Health
 from codemojex.monitoring.health_panel import check_table, processes, render_banners
+from codemojex.monitoring.probe import Probe, explain_error
 from codemojex.monitoring.queries import reports
 from codemojex.monitoring.queries.reports import GuessTimes, OpenGame, PoisonedUpdate, Step, WaitingChat
+from codemojex.monitoring.queues import read_status, work_findings
 from codemojex.play.admission.updates import replay
 from codemojex.play.lifecycle.votes import end
 from codemojex.play.outbox.outbox import drop_chat
@@ -48,6 +51,7 @@ from emq.console.markup import (
 from emq.console.routing import Answer, Page, Request, Section, unavailable_page
 from emq.ids import is_valid
 from emq.monitoring.display import format_age, format_count
+from emq.monitoring.status import Status
 
 _MAX_CHART_GUESSES = 2_000
 """The charts cover at most this many of the newest guesses, and go back at most `_MAX_CHART_SPAN_S` seconds."""
@@ -128,6 +132,7 @@ class GamePages:
     def __init__(self, history: History, store: Store, settings: Settings) -> None:
         self._history, self._store, self._settings = history, store, settings
         self._checks = MachineChecks(settings, store, public=True, timeout_s=_PROBE_TIMEOUT_S)
+        self._status = Probe(self._read_status, explain_error)
 
     def sections(self) -> list[Section]:
         """Return the pages in menu order."""
@@ -150,7 +155,24 @@ class GamePages:
         )
         bot_is_running = any(status.role is Role.BOT and status.live for status in snapshot.health.roles)
         checks = await self._checks.refresh(bot_is_running=bot_is_running)
-        return Page("Health", health(snapshot, self._history, self._queue_depths(), process, checks))
+        work = await self._check_work(snapshot.health)
+        return Page("Health", health(snapshot, self._history, self._queue_depths(), process, checks, work))
+
+    async def _read_status(self) -> Status | None:
+        """Return None during an outage of the queue server, which has its own banner."""
+        conn = self._history.conn
+        return None if conn is None or self._history.error else await read_status(conn, self._settings)
+
+    async def _check_work(self, state: Health) -> list[Finding]:
+        await self._status.refresh()
+        status, has_banner = self._status.result, self._history.error or self._history.errors_by_queue
+        findings = work_findings(status, self._settings, map(role_finding, state.roles)) if status else []
+        if not (has_banner or (status and status.is_complete)):
+            reason = self._status.error or "the server refuses to read them"
+            findings.append(
+                EarlyWarning.of("cannot check all queues", reason, "run `codemojex queue queues`")
+            )
+        return findings
 
     def _queue_depths(self) -> Points:
         """Return the guess queue's depth over time, summed across shards."""
@@ -235,6 +257,7 @@ def health(
     depths: Points,
     process: ProcessReport | None = None,
     checks: Sequence[Finding] = (),
+    work: Sequence[Finding] = (),
 ) -> Html:
     """Render the Health page."""
     backlog, now = snapshot.health.backlog, snapshot.health.now
@@ -264,7 +287,7 @@ def health(
         [
             live(
                 "health",
-                render_banners(snapshot.health, queues, snapshot.failed_updates, checks),
+                render_banners(snapshot.health, queues, snapshot.failed_updates, [*checks, *work]),
                 processes(snapshot.health.roles),
                 tag("div", charts(snapshot.guesses, depths, now), class_="charts"),
                 definition_list(facts),

@@ -58,6 +58,9 @@ CAUSES: dict[str, tuple[str, ...]] = {
     "bot": ("disk", "database", "webhook"),
     "worker": ("disk", "database", "queue"),
     "notifier": ("disk", "database"),
-    "guesses": ("disk", "database", "queue", "worker"),
-    "messages": ("disk", "database", "queue", "worker", "notifier"),
+    "scoring": ("disk", "database", "queue", "worker"),
+    "coaching": ("disk", "database", "queue", "worker"),
+    "notifications": ("disk", "database", "queue", "notifier"),
+    "guesses": ("disk", "database", "queue", "worker", "scoring"),
+    "messages": ("disk", "database", "queue", "worker", "notifier", "scoring", "notifications"),
 }

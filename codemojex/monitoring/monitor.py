@@ -18,6 +18,7 @@ from codemojex.monitoring.checks.progress import check_oldest_guesses, role_find
 from codemojex.monitoring.findings import Finding, Level
 from codemojex.monitoring.parts import Parts
 from codemojex.monitoring.probe import Probe, explain_error
+from codemojex.monitoring.queues import read_status, work_findings
 from codemojex.monitoring.roles import read_roles
 from codemojex.store import deployment
 
@@ -55,6 +56,7 @@ class Monitor:
     def __init__(self, settings: Settings, parts: Parts, alerter: Alerter | None) -> None:
         is_bot = parts.bot is not None
         self.checks = MachineChecks(settings, parts.store, public=is_bot, is_bot=is_bot)
+        self._settings = settings
         self._parts = parts
         self._alerter = alerter
         self._database = Probe(
@@ -63,6 +65,7 @@ class Monitor:
             _SERVER_TIMEOUT_S,
         )
         self._queue = Probe(lambda: parts.queue.command("PING"), explain_error, _SERVER_TIMEOUT_S)
+        self._status = Probe(lambda: read_status(parts.queue, settings), explain_error, _SERVER_TIMEOUT_S)
         self._queue_copy = QueueCopy(parts.queue, settings.bot_id)
         self._logged_problems: set[str] = set()
         self._stop = asyncio.Event()
@@ -80,7 +83,7 @@ class Monitor:
         finally:
             loop_task.cancel()
             stop_task.cancel()
-            closing = self.checks.close(), self._database.close(), self._queue.close()
+            closing = self.checks.close(), self._database.close(), self._queue.close(), self._status.close()
             await asyncio.gather(loop_task, stop_task, *closing, return_exceptions=True)
 
     def stop(self) -> None:
@@ -94,7 +97,7 @@ class Monitor:
             self._log_changes(findings)
             return findings
         findings, *_ = await asyncio.gather(
-            self.checks.refresh(), self._database.refresh(), self._queue.refresh()
+            self.checks.refresh(), self._database.refresh(), self._queue.refresh(), self._status.refresh()
         )
         self._log_changes(findings)
         queue = readiness.queue_readiness(
@@ -107,6 +110,10 @@ class Monitor:
         copies: list[Copy] = [] if self._database.error else [DatabaseCopy(self._parts.store)]
         copies += [] if self._queue.error else [self._queue_copy]
         findings += self._database.result or []
+        if status := self._status.result:
+            # The ledger has one entry for each name, so keep the most urgent problem.
+            by_name = {each.what: each for each in reversed(work_findings(status, self._settings, findings))}
+            findings = [*(each for each in findings if each.what not in by_name), *by_name.values()]
         await self._alerter.update(findings, copies)
         return findings
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 
+import emq
 from codemojex.monitoring import metrics, readiness
 from codemojex.monitoring.health import Health
 from codemojex.monitoring.metrics import LatencyCollector
@@ -12,7 +13,7 @@ from codemojex.monitoring.parts import Parts
 from codemojex.monitoring.probe import Probe, explain_error
 from codemojex.monitoring.readiness import PartState
 from codemojex.store import deployment
-from emq.monitoring.metrics import Metric, of_queue
+from emq.monitoring.metrics import Metric, fleet_metrics, of_queue
 
 
 class Prober:
@@ -27,6 +28,8 @@ class Prober:
         self._parts = parts
         self._database: Probe[Health] = Probe(self._check_database, explain_error)
         self._queue: Probe[list[Metric]] = Probe(self._check_queue, explain_error)
+        # This costs more than the queue's own check, so readiness neither runs it nor depends on it.
+        self._problems: Probe[list[Metric]] = Probe(self._count_problems, explain_error)
 
     async def states(self) -> list[PartState]:
         """Return the current state of each part."""
@@ -45,15 +48,15 @@ class Prober:
 
     async def metrics(self) -> list[Metric]:
         """Return the current metrics, omitting those that come from an unavailable server."""
-        states = await self.states()
+        states, _ = await asyncio.gather(self.states(), self._problems.refresh())
         all_metrics = list(metrics.collect_process_metrics(self._parts, states))
         if self._database.result is not None:
             all_metrics += metrics.collect_deployment_metrics(self._database.result, self._parts.clock())
-        return all_metrics + (self._queue.result or [])
+        return all_metrics + (self._queue.result or []) + (self._problems.result or [])
 
     async def close(self) -> None:
         """Cancel the running checks."""
-        await asyncio.gather(self._database.close(), self._queue.close())
+        await asyncio.gather(self._database.close(), self._queue.close(), self._problems.close())
 
     async def _check_database(self) -> Health:
         """Check that the database accepts writes, then read its health."""
@@ -61,11 +64,16 @@ class Prober:
         await store.transact(lambda tx: deployment.record_write_check(tx, now))
         return await store.read(Health.read)
 
-    async def _check_queue(self) -> list[Metric]:
+    def _queues(self) -> list[emq.Queue]:
         parts = self._parts
-        other_queues = map(parts.queue.queue, (parts.notify_queue, parts.coach_queue))
-        metrics_per_queue = [await of_queue(queue) for queue in (*parts.guess_lanes.queues, *other_queues)]
-        return [metric for queue_metrics in metrics_per_queue for metric in queue_metrics]
+        return [*parts.guess_lanes.queues, *map(parts.queue.queue, (parts.notify_queue, parts.coach_queue))]
+
+    async def _check_queue(self) -> list[Metric]:
+        return [metric for queue in self._queues() for metric in await of_queue(queue)]
+
+    async def _count_problems(self) -> list[Metric]:
+        groups = await asyncio.gather(*map(fleet_metrics, self._queues()))
+        return [metric for group in groups for metric in group if metric.name == "emq_problems"]
 
     def _database_state(self) -> PartState:
         server = readiness.server_readiness("database", self._database.error, self._database.good_at)

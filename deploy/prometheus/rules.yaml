@@ -123,6 +123,14 @@ groups:
         annotations:
           summary: An outgoing message has been pending for 5 minutes
           description: "Check `codemojex_messages_total` by outcome. If a single chat is rate limited, the alert resolves on its own. If nothing is sent, check the network."
+      - alert: QueueProblem
+        expr: max by (queue, kind) (emq_problems) > 0
+        for: 2m
+        labels:
+          severity: page
+        annotations:
+          summary: A queue's jobs hang, fail, pile up or have no worker
+          description: "Run `codemojex queue stats {{ $labels.queue }}`, which explains the problem and names the next command."
       - alert: ProcessDown
         expr: up{job="codemojex"} == 0
         for: 5m

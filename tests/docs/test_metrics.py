@@ -57,6 +57,7 @@ async def test_console_metrics_match_the_reference(valkey_url, queue):
 async def test_exported_metrics_match_the_reference(families):
     exported = {_name(family): family for family in families}
     rows = {name: rest for name, *rest in ROW.findall(PAGE)}
+    rows |= {name: rest for name, *rest in ROW.findall(CONSOLE_PAGE) if name == "emq_problems"}
 
     assert set(exported) == set(rows) | set(re.findall(r"`(process_\w+)`", PAGE))
     for name, (kind, label, description) in rows.items():

@@ -25,10 +25,13 @@ from codemojex.store import heartbeats
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import open_store
 from codemojex.testing.setup import Servers, Setup, running_game
+from emq.monitoring import metrics as emq_metrics
+from emq.monitoring.findings import Kind
 from emq.queue.admin import Admin
 from emq.queue.views import Ages
 from emq.results import Counts
 from emq.worker.options import LeaseStats, WorkerStats
+from tests.emq.journals import add_worker
 from tests.monitoring.makers import heartbeat
 from tests.monitoring.promql import Samples, evaluate, selectors
 from tests.monitoring.scenes import ROOT, RULES, Scene
@@ -74,6 +77,10 @@ async def _unrelated_job(scene: Scene) -> None:
 
 async def _pause(scene: Scene) -> None:
     await scene.parts.queue.queue(scene.parts.coach_queue).admin.pause()
+
+
+async def _stuck_worker(scene: Scene) -> None:
+    await add_worker(scene.parts.queue.queue(scene.parts.notify_queue), stuck="every thread is blocked")
 
 
 async def _drop_index(scene: Scene) -> None:
@@ -152,6 +159,7 @@ ALERT_TRIGGERS: dict[str, Trigger] = {
     "StillPaused": _pause,
     "IndexesMissing": _drop_index,
     "MaintenanceOn": _maintenance,
+    "QueueProblem": _stuck_worker,
 }
 
 
@@ -173,6 +181,11 @@ def _queue(counts: Counts, **ages: int) -> Trigger:
         scene.patch.setattr(Admin, "ages", aged)
 
     return trigger
+
+
+def _problem(kind: Kind) -> Trigger:
+    """Return a trigger that makes emq's rules, which have their own tests, find this problem."""
+    return lambda scene: scene.patch.setattr(emq_metrics, "judge", lambda _: [SimpleNamespace(kind=kind)])
 
 
 def _update(outcome: UpdateOutcome) -> Trigger:
@@ -228,6 +241,7 @@ METRIC_TRIGGERS: dict[tuple[str, ...], Trigger] = {
     ("emq_lease_extensions_total", "scripts"): partial(_leases, scripts=1),
     ("emq_leases_extended_total",): partial(_leases, extended=1),
     ("emq_leases_held",): partial(_leases, tracked=1),
+    **{("emq_problems", kind.value): _problem(kind) for kind in Kind},
     ("emq_worker_held",): _worker(held=1),
     ("emq_worker_jobs_total", "cancelled"): _worker(cancelled=1),
     ("emq_worker_jobs_total", "delayed"): _worker(delayed=1),

@@ -1,4 +1,4 @@
-"""The database is ready only if it accepts writes and has its unique indexes."""
+"""The database is ready only if it accepts writes and has its unique indexes. Queue problems do not count."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from sqlalchemy import make_url, text
 
+import emq
 from codemojex.monitoring.prober import Prober
 from codemojex.store.engine import open_store
 from tests.play.makers import T0
@@ -46,3 +47,20 @@ async def test_a_database_that_lacks_a_unique_index_is_not_ready(own_postgres_ur
     state = await database_state(store)
     assert (state.ready, state.state) == (False, "lacks indexes")
     await store.aclose()
+
+
+async def test_readiness_neither_examines_the_queues_nor_depends_on_that(game, monkeypatch):
+    examined = []
+
+    async def refuse(queue):
+        examined.append(queue.name)
+        raise emq.ServerRefused("NOPERM", "no access")
+
+    monkeypatch.setattr("codemojex.monitoring.prober.fleet_metrics", refuse)
+    prober = Prober(game.app.watched)
+
+    await prober.states()
+    assert examined == []
+    metrics = {metric.name: metric.samples for metric in await prober.metrics()}
+    assert (len(examined), metrics["codemojex_ready"]["queue",]) == (3, 1)
+    assert ("emq_jobs" in metrics, "emq_problems" in metrics) == (True, False)

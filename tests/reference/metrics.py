@@ -65,7 +65,8 @@ def render() -> str:
         "These metrics also have a `queue` label.",
         _emq_table(of_worker("", WorkerStats())),
         "## emq console",
-        "The console serves these at `/metrics`, with the queues' metrics. They also have a `queue` label.",
+        "The console serves these at `/metrics`, with the queues' metrics. They also have a `queue` label. "
+        "The game's processes serve `emq_problems` too.",
         _emq_table(_fleet_metrics("", [], [])),
         "## emq tasks",
         "The game has no tasks and no outbox, so only `emq work` exports the remaining metrics.",

@@ -33,6 +33,7 @@ from codemojex.config.settings import (
 )
 from codemojex.game.calendar import local_day
 from codemojex.monitoring.alerts.chat import check_chat
+from codemojex.monitoring.queues import read_status, work_findings
 from codemojex.net.bot_api import describe_error
 from codemojex.process import connections
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
@@ -62,16 +63,17 @@ async def examine(
     A failure does not stop the other checks.
 
     Args:
-        check_processes: reports on the running processes.
+        check_processes: reports on the running processes. Without it, problems of running work are left out too.
         full: read the whole database, instead of reporting the latest daily check. No other work grows with the data.
     """
+    findings: list[Finding] = []
     checks: list[Check | None] = [
         check_support,
         _check_env_file,
         check_files,
         _check_database,
         check_processes,
-        _check_queues,
+        partial(_check_queues, earlier=findings if check_processes else None),
         _check_telegram,
         check_miniapp,
         check_public_addresses,
@@ -81,6 +83,7 @@ async def examine(
     ]
     for check in filter(None, checks):
         for finding in await check(settings):
+            findings.append(finding)
             yield finding
 
 
@@ -131,7 +134,7 @@ def connections_finding(free_connections: int) -> Finding:
     return Finding("connections", Level.NOTE, detail, fix)
 
 
-async def _check_queues(settings: Settings) -> list[Finding]:
+async def _check_queues(settings: Settings, earlier: Sequence[Finding] | None) -> list[Finding]:
     settings = await connections.with_own_folder(settings, create=False)
     if settings.redis_url is None and not (settings.home / "queue").exists():
         try:
@@ -151,6 +154,9 @@ async def _check_queues(settings: Settings) -> list[Finding]:
             lanes = await GuessLanes.of(conn, settings)
             others = map(conn.queue, (settings.notify_queue, settings.coach_queue))
             findings += [await _queue_finding(queue) for queue in (*lanes.queues, *others)]
+            if earlier is not None:
+                work = work_findings(await read_status(conn, settings), settings, earlier)
+                findings += [finding for finding in work if finding.is_problem]
             findings += await _check_paused_players(lanes)
             findings += await _check_eviction_policy(conn)
             return findings

@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import os
+import re
 import time
 from collections.abc import AsyncIterator
 from datetime import UTC, datetime, timedelta
@@ -20,7 +21,8 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import RawTestServer
 
-from codemojex.cli.doctor.checks import run_checks
+import emq
+from codemojex.cli.doctor.checks import examine, run_checks
 from codemojex.cli.doctor.findings import blame_full_disk
 from codemojex.cli.doctor.roles import check_roles
 from codemojex.config.settings import Settings, read_settings
@@ -28,15 +30,18 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.monitoring import probe
 from codemojex.monitoring.checks import machine, webhook
 from codemojex.monitoring.console import GamePages
-from codemojex.monitoring.findings import Level
+from codemojex.monitoring.findings import Finding, Level
 from codemojex.monitoring.monitor import INTERVAL_S, Monitor
 from codemojex.process import alerts
+from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store import heartbeats
 from codemojex.store.errors import StoreDown
 from codemojex.testing.game import Game
 from codemojex.testing.setup import Servers, Setup, running_game
 from emq import console
-from tests.emq.control.console import get
+from emq.keys import Keyspace
+from tests.emq.control.console import HOSTILE, get
+from tests.emq.journals import add_worker
 from tests.monitoring.makers import heartbeat, write_backup
 from tests.play.makers import NEAR
 from tests.support.proxy import FaultProxy
@@ -74,10 +79,16 @@ class Watched:
             await self._monitor.check()
         return [message.text for message in self._operator.messages[count:]]
 
+    async def doctor_failures(self) -> list[Finding]:
+        async def check_processes(settings: Settings) -> list[Finding]:
+            return (await check_roles(settings))[0]
+
+        findings = blame_full_disk([finding async for finding in examine(self.settings, check_processes)])
+        return [finding for finding in findings if finding.level is Level.FAILED]
+
     async def expect_alert(self, name: str, cause: str, fix: str) -> None:
         """Check that `doctor` fails this one check, and that one alert is sent, although the bot restarts."""
-        findings = blame_full_disk([*await run_checks(self.settings), *(await check_roles(self.settings))[0]])
-        failures = [finding for finding in findings if finding.level is Level.FAILED]
+        failures = await self.doctor_failures()
         assert {finding.what for finding in failures} == {name}
         (alert,) = await self.new_messages()
         assert alert.startswith(f"🔴 {name}: ")
@@ -96,6 +107,10 @@ class Watched:
         site = console.Site(self.game.app.queue, [self.settings.guess_queue])
         site.add(*GamePages(site.known, self.game.app.store, self.settings).sections())
         return (await get(site, "health")).body
+
+    async def banners(self) -> list[tuple[str, str]]:
+        """Return the style of each banner on the Health page, and its first clause."""
+        return re.findall(r'class="(note[^"]*)">([^:.;]*)', await self.console_page())
 
 
 @pytest.fixture
@@ -238,6 +253,65 @@ async def test_queue_outage(watch, sqlite_url, valkey_url):
         await proxy.stop()
         await watched.expect_alert("queue", "127.0.0.1", "REDIS_URL")
         await proxy.start()
+        await watched.expect_recovery("queue")
+
+
+@pytest.mark.parametrize("work", ["scoring", "notifications", "coaching"])
+async def test_a_problem_in_a_queue_while_every_role_runs(watch, sqlite_url, work):
+    async with watch(sqlite_url) as watched:
+        settings, conn = watched.settings, watched.game.app.queue
+        name = {"notifications": settings.notify_queue, "coaching": settings.coach_queue}.get(work)
+        if name is None:  # a shard that only another process is configured with
+            await (lanes := GuessLanes(conn, settings.guess_queue, 2)).register_shards()
+            name = lanes.queues[1].name
+        assert [style for style, _ in await watched.banners()] == ["note calm"]
+
+        await add_worker(conn.queue(name), stuck=HOSTILE)
+
+        await watched.expect_alert(work, "web-1:7 is stuck", f"`codemojex queue workers {name}`")
+        assert await watched.banners() == [("note bad", work.capitalize())]
+        assert "<script>" not in await watched.console_page()
+        # A deployment may be the fix, so its checks must pass.
+        assert all(finding.level is not Level.FAILED for finding in await run_checks(settings))
+
+        await add_worker(conn.queue(name))
+        await watched.expect_recovery(work)
+
+
+async def test_a_missing_worker_is_reported_once(watch, sqlite_url):
+    async with watch(sqlite_url) as watched:
+        conn, name = watched.game.app.queue, f"{watched.settings.guess_queue}.9"
+        # Keep the running worker from serving this shard.
+        watched.game.app.watched.guess_lanes.discover_shards = partial(asyncio.sleep, 0)
+        await conn.command("ZADD", f"codemojex:{{{watched.settings.guess_queue}}}:shards", 2**50, name)
+        await conn.queue(name).enqueue(emq.encode("JOB", 1), "")
+        await watched.set_heartbeats(dead="worker")
+
+        assert await watched.banners() == [("note bad", "The worker is down")]
+        await watched.expect_alert("worker", "down", "codemojex worker")
+
+        await watched.set_heartbeats(dead="notifier")
+        assert await watched.banners() == [("note bad", "Scoring"), ("note bad", "The notifier is down")]
+
+
+async def test_a_queue_that_cannot_be_checked_is_neither_healthy_nor_recovered(watch, sqlite_url):
+    async with watch(sqlite_url) as watched:
+        queue = watched.game.app.queue.queue(watched.settings.coach_queue)
+        await add_worker(queue, stuck="every thread is blocked")
+        assert len(await watched.new_messages()) == 1
+
+        await queue.conn.command("SET", Keyspace(queue.name).cron, "of the wrong type")
+
+        assert await watched.banners() == [("note", "Cannot check all queues")]
+        assert await watched.new_messages() == []
+
+
+async def test_full_queue_server_while_nobody_plays(watch, sqlite_url, own_real_server):
+    async with watch(sqlite_url, own_real_server.url) as watched:
+        own_real_server.command("CONFIG", "SET", "maxmemory", "1")
+        await watched.expect_alert("queue", "out of memory", "maxmemory")
+        assert await watched.banners() == [("note bad", "Queue")]
+        own_real_server.command("CONFIG", "SET", "maxmemory", "0")
         await watched.expect_recovery("queue")
 
 
