@@ -182,6 +182,43 @@ async def test_the_backlog_counts_only_the_jobs_that_need_a_worker(jobs: emq.Que
     assert (await read_backlog(jobs))[:2] == (0, 0)
 
 
+async def test_a_rate_holds_jobs_back_only_while_it_is_used_up(jobs: emq.Queue, keys: Keyspace) -> None:
+    async def due_after(claims: int, per_ms: int, expiry_ms: int) -> int:
+        await jobs.conn.command("HSET", keys.meta, "rate", f"100 {per_ms}")
+        await jobs.conn.command("SET", keys.base + "taken", f"{now_ms + expiry_ms} {claims}")
+        return (await read_backlog(jobs)).due
+
+    now_ms = await jobs.conn.clock(keys.base)
+    await jobs.lanes.enqueue(lane := emq.group("USR", 1), OLD_ID, b"")
+    await jobs.conn.command("ZADD", keys.resting, now_ms - MINUTE_MS, lane)  # no worker has resumed it
+
+    assert [await due_after(claims, HOUR_MS, HOUR_MS) for claims in (99, 100)] == [1, 0]
+    assert [await due_after(claims, 1_000, HOUR_MS) for claims in (79, 80)] == [1, 0]
+    assert await due_after(100, HOUR_MS, -1) == 1
+
+
+async def test_a_shutdown_is_dated_by_its_last_heartbeat(jobs: emq.Queue, keys: Keyspace) -> None:
+    before_ms = await jobs.conn.clock(keys.base)
+    await write_heartbeat(jobs, "stopped", None, 0)
+
+    found = await gather_facts(jobs)
+
+    assert before_ms <= found.stopped_ms <= found.now_ms
+
+
+@pytest.mark.slow
+async def test_the_evidence_about_tasks_is_bounded_and_expires(jobs: emq.Queue, keys: Keyspace) -> None:
+    entries = [("jobs", f"task{n}", "1 1 1", "1 1") for n in range(1_001)]
+    await add_runs(jobs, *entries, *(("unknown", name, OLD_ID, "") for _, name, *_ in entries))
+
+    found = await gather_facts(jobs)
+
+    assert len(found.streaks) == await jobs.conn.command("HLEN", keys.journal + "unknown") == 1_000
+    minute = found.now_ms // MINUTE_MS
+    for name in ("streaks", "unknown", f"jobs:{minute}", f"jobs:{minute - 1}"):
+        assert await jobs.conn.command("PTTL", keys.journal + name) != -1, name
+
+
 @pytest.mark.slow
 async def test_a_backlog_in_many_lanes_is_estimated(jobs: emq.Queue) -> None:
     await jobs.lanes.enqueue_many([(emq.group("USR", n // 2), emq.mint("JOB"), b"") for n in range(4_000)])
@@ -203,6 +240,7 @@ async def test_heartbeats_sample_a_backlog_once_a_minute(jobs: emq.Queue, keys: 
 
     samples = (await gather_facts(jobs)).samples
     assert (len(samples), [each.due for each in samples.values() if each.due > 1][-1]) == (30, 7)
+    assert min(samples) >= 0
     assert 0 < await jobs.conn.command("PTTL", key) <= HOUR_MS
 
 

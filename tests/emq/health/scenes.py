@@ -46,7 +46,9 @@ def task(successes, failures, outcome="failed", ago=SECOND):
     return TaskRow("mail", "send", total, (), Run(NOW - ago, 5, outcome, "last"), NOW - ago)
 
 
-def backlogs(*dues, per_minute=100):
+def backlogs(*dues, per_minute=100, newest=0):
     """Return `scene` arguments for one backlog a minute, oldest first. The last is also the present one."""
-    samples = {age: Backlog(due, finished=per_minute * (99 - age)) for age, due in enumerate(reversed(dues))}
+    samples = {
+        age: Backlog(due, finished=per_minute * (99 - age)) for age, due in enumerate(reversed(dues), newest)
+    }
     return {"samples": samples, "due": dues[-1], "finished": per_minute * 99}

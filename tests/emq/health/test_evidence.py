@@ -14,10 +14,12 @@ from emq.keys import wake_key
 from emq.monitoring.facts import Jobs, gather_facts
 from emq.monitoring.journal import HOUR_MS, MINUTE_MS, watched_queues
 from emq.monitoring.status import Status
+from emq.outbox.relay import OutboxRelay
 from emq.outbox.waker import wake
 from emq.sync import Producer
 from emq.worker.upkeep import heartbeat
-from tests.emq.journals import add_worker, problems
+from tests.emq.control.console import fail
+from tests.emq.journals import add_runs, add_worker, problems, runs_of
 from tests.support.steps import age_calls
 from tests.support.waiting import running, until
 
@@ -154,13 +156,38 @@ async def test_an_unknown_task_is_judged_by_its_oldest_job_until_that_is_gone(ap
     await refuse()
     assert await problems(jobs) == [("unknown_task", "newer")]
 
-    await jobs.admin.remove(oldest)
+    await jobs.conn.command("ZREM", keys.schedule, oldest)
+    await jobs.conn.command("HSET", keys.job(oldest), "state", "dead")
     assert await problems(jobs) == []
     await refuse()
     assert [*(await gather_facts(jobs)).unknown] == ["newer"]
 
 
+async def test_a_job_of_an_unknown_task_is_news_for_the_next_heartbeat(app, jobs, monkeypatch):
+    monkeypatch.setattr(heartbeat, "QUIET_INTERVAL_S", 600)
+    monkeypatch.setattr(heartbeat.Heartbeat, "_state", lambda _: {"busy": 0, "running": []})
+    app.task(queue=jobs.name, name="older")(lambda: None)
+
+    async with running(emq.Worker(jobs, emq.tasks(app))):
+        await until(lambda: gather_facts(jobs), holds=lambda facts: facts.alive)
+        await jobs.enqueue(*call("newer"))
+
+        await until(lambda: gather_facts(jobs), holds=lambda facts: facts.unknown)
+
+
+async def test_a_long_run_is_compared_with_its_task_s_last_day(jobs):
+    await jobs.enqueue(*call("send"))
+    await add_runs(jobs, runs_of("export", [6 * MINUTE_MS]), runs_of("sync", [5]), hours_ago=23)
+    await add_worker(
+        jobs, slots=2, busy=2, running=[(task, task, 9 * MINUTE_MS) for task in ("export", "sync")]
+    )
+
+    assert await problems(jobs) == [("hung_runs", "sync")]
+
+
 async def test_a_job_that_crashes_workers_before_any_heartbeat_is_named(jobs, keys):
+    (long_dead,) = await fail(jobs, call("earlier")[1])
+    await jobs.conn.command("HSET", keys.job(long_dead), "lapses", 20, "dead_at", 1)
     await jobs.enqueue(*call("resize"))
     for pid in range(3):
         for claim in await jobs.lanes.claim_any(9):
@@ -174,7 +201,7 @@ async def test_a_job_that_crashes_workers_before_any_heartbeat_is_named(jobs, ke
 
 
 @pytest.mark.slow
-async def test_a_commit_that_no_relay_has_seen_shows_that_work_waits(jobs, tmp_path):
+async def test_a_commit_that_no_relay_has_seen_shows_that_work_waits(jobs, tmp_path, monkeypatch):
     engine, metadata = sa.create_engine(f"sqlite:///{tmp_path}/shop.db"), sa.MetaData()
     app, key = emq.App(jobs.conn.url, outbox=emq.sqlalchemy.Outbox(engine, metadata)), wake_key(jobs.name)
     send = app.task(queue=jobs.name, name="send")(lambda: None)
@@ -190,6 +217,9 @@ async def test_a_commit_that_no_relay_has_seen_shows_that_work_waits(jobs, tmp_p
     assert await problems(jobs) == [("no_worker", jobs.name)]
     assert await jobs.conn.command("PTTL", key) > 24 * HOUR_MS
 
+    monkeypatch.setattr(
+        OutboxRelay, "_listen", lambda _: asyncio.sleep(0)
+    )  # the worker exits before it listens
     await emq.Worker(jobs, emq.tasks(app)).run(until_empty=True)
     assert (await gather_facts(jobs)).woken_ms is None
     engine.dispose()

@@ -49,6 +49,7 @@ INCIDENTS = {
     },
     "growing_backlog": {
         "steadily": scene(worker(), **backlogs(300, 600, 900, 1_200, 1_582)),
+        "before this minute's sample": scene(worker(), **backlogs(300, 600, 900, 1_200, 1_582, newest=1)),
         "with one dip": scene(worker(), **backlogs(300, 600, 580, 900, 1_200)),
         "by a batch every five minutes": scene(
             worker(), **backlogs(*(600 + 200 * (at // 5) - 100 * (at % 5) for at in range(25)))
@@ -88,7 +89,7 @@ INCIDENTS = {
         "it refuses heartbeats too": scene(lost(1, MINUTE), due=5, refusal=DISK_FAILED),
     },
     "refusing_server no_worker": {"it is full for lack of a worker": scene(due=5, refusal=FULL)},
-    "stuck_worker": {"it says so": scene(worker(stuck="its event loop is blocked"))},
+    "stuck_worker": {"it says so": scene(worker(stuck="blocked"), **backlogs(5, 5, 5, 5, 5, per_minute=0))},
     "stalled_outbox": {"it says so": scene(worker(outbox_problem="no such table"))},
     "overdue_schedule": {
         "beside a worker": scene(worker(), schedules={"report": Schedule(NOW - 2 * MINUTE)})
@@ -112,6 +113,7 @@ HEALTHY = {
     "a long run leaves slots free": scene(worker(*runs(15)), due=1),
     "a long run is among busy slots": scene(worker(*runs(7), *runs(9, SECOND, "send")), due=84),
     "a long run leaves room in its lane": scene(worker(*runs(1, lane="L")), due=7, lanes={"L": (7, 2)}),
+    "a long run is in a paused lane": scene(worker(*runs(2, lane="L")), lanes={"L": (7, 2)}),
     "a long run is in a paused queue": scene(worker(*runs(1)), schedules=BLOCKED, paused=True),
     "a stopping worker has a successor": scene(worker(*runs(16), stopping=True), worker(pid=2), due=1),
     "runs have taken three minutes": scene(worker(*runs(16, 3 * MINUTE)), due=84),
@@ -122,6 +124,9 @@ HEALTHY = {
     "a backlog has begun to shrink": scene(
         worker(), **backlogs(300, 600, 900, 1_200, 1_500) | {"due": 1_100}
     ),
+    "a backlog fell in the last minute": scene(
+        worker(), **backlogs(300, 600, 900, 1_200, 1_100) | {"due": 1_250}
+    ),
     "a backlog is steady": scene(worker(), **backlogs(5_000, 5_010, 5_020, 5_030, 5_035)),
     "a few jobs wait": scene(worker(), **backlogs(1, 2, 3, 4, 5, per_minute=1)),
     "a backlog is three minutes old": scene(worker(), **backlogs(0, 300, 600, 900, 1_200)),
@@ -129,6 +134,12 @@ HEALTHY = {
     "a rate holds jobs": scene(worker(), rated=5_000, **backlogs(0, 0, 0, 0, 0)),
     "jobs are delayed": scene(worker(), scheduled=5_000, due=3, waited=67 * SECOND),
     "a lane waits at its limit": scene(worker(), is_claimable=False, **backlogs(5, 5, 5, 5, 5, per_minute=0)),
+    "the only worker is finishing a job": scene(
+        worker(*runs(1, timeout_ms=HOUR), stopping=True), **backlogs(5, 5, 5, 5, 5, per_minute=0)
+    ),
+    "jobs run, and wait for their retries": scene(
+        worker(), recent={"send": [Jobs(failed=2)]}, **backlogs(1, 1, 1, 1, 1, per_minute=0)
+    ),
     "a serial worker is busy elsewhere": scene(worker(serial=True), **backlogs(5, 5, 5, 5, 5, per_minute=0)),
     "every slot has a long job": scene(
         worker(*runs(16, timeout_ms=HOUR)), **backlogs(5, 5, 5, 5, 5, per_minute=0)
@@ -154,6 +165,7 @@ HEALTHY = {
     "a partner has been down for a minute": failing(169, 400, lasted=MINUTE),
     "a partner was down for two minutes": minutes((9, 0, 0), (1, 50, 0), (0, 100, 0), (1, 50, 0)),
     "0.6.0 has run the task since": failing(169, 169, outcome="completed"),
+    "its retries now succeed": minutes(*[(5, 100, 0)] * 4, (380, 0, 0)),
     "its jobs no longer die": minutes((20, 90, 90), (20, 0, 0), (20, 0, 0)),
     "its failed jobs were deleted": failing(169, 169, ago=2 * MINUTE, dead=0),
     "it last failed over an hour ago": failing(169, 169, 2 * HOUR, ago=61 * MINUTE),
