@@ -13,10 +13,6 @@ from .findings import Finding, Kind
 from .journal import MINUTE_MS, RunningJob, TaskRow, WorkerRow
 from .work_names import work_name
 
-_SAMPLES = 4
-"""The minutes over which a backlog is judged. The periods of a growing one may also be `_SLOW_PERIOD` minutes long."""
-_SLOW_PERIOD = 5
-
 
 def judge(facts: Facts) -> list[Finding]:
     """Return the problems and the notices of a queue."""
@@ -123,11 +119,9 @@ def _waiting_work(facts: Facts) -> Iterator[Finding]:
         return
     if _is_stalled(facts):
         waiting = format_count(facts.backlog.due, "waiting job")
-        message = (
-            f"Queue {queue} has {waiting} and free slots, but no job has finished for {_SAMPLES} minutes."
-        )
+        message = f"Queue {queue} has {waiting} and free slots, but no job has finished for {t.TREND_STEPS} minutes."
         yield Finding(queue, message, "workers", Kind.STALLED_QUEUE, queue)
-    elif growth := _growth(facts, 1) or _growth(facts, _SLOW_PERIOD):
+    elif growth := _growth(facts, 1) or _growth(facts, t.WINDOW_MINUTES):
         message = f"The backlog of queue {queue} keeps growing: {growth}."
         yield Finding(queue, message, "pending", Kind.GROWING_BACKLOG, queue)
 
@@ -161,7 +155,7 @@ def _hung_runs(facts: Facts) -> Iterator[Finding]:
 
 
 def _wait_for_slots(facts: Facts, hung_ids: Container[str]) -> str | None:
-    """Describe the jobs that find no free slot, if hung runs have taken at least half of the slots."""
+    """Describe the jobs that find no free slot, if hung runs have taken many of the slots."""
     serving = [worker for worker in facts.alive if not worker.stopping]
     slots = sum(worker.slots for worker in serving)
     hung_slots = sum(  # a worker lists only its oldest jobs, and a slot may hold a batch
@@ -169,7 +163,8 @@ def _wait_for_slots(facts: Facts, hung_ids: Container[str]) -> str | None:
         for worker in serving
         if worker.running
     )
-    if not facts.backlog.due or sum(worker.busy for worker in serving) < slots or 2 * hung_slots < slots:
+    is_full = sum(worker.busy for worker in serving) >= slots
+    if not (facts.backlog.due and is_full) or hung_slots < t.HUNG_SLOTS * slots:
         return None
     reason = "No slot is free" if serving else "Every worker is stopping"
     return f"{reason}, with {format_count(facts.backlog.due, 'job')} waiting."
@@ -177,7 +172,7 @@ def _wait_for_slots(facts: Facts, hung_ids: Container[str]) -> str | None:
 
 def _is_stalled(facts: Facts) -> bool:
     """Return whether workers leave jobs waiting for no visible reason. A serial one may be busy in another queue."""
-    backlog, samples = facts.backlog, [facts.samples.get(age) for age in range(1, _SAMPLES + 1)]
+    backlog, samples = facts.backlog, [facts.samples.get(age) for age in range(1, t.TREND_STEPS + 1)]
     stood_still = all(
         each and 0 < each.due <= backlog.due and each.finished == backlog.finished for each in samples
     )
@@ -191,16 +186,17 @@ def _is_stalled(facts: Facts) -> bool:
 def _growth(facts: Facts, period: int) -> str | None:
     """Describe a backlog that keeps growing. Each period counts with its lowest sample, so that batches do not."""
     newest = 0 if 0 in facts.samples else 1
-    ages = range(newest, newest + (_SAMPLES + 1) * period)
+    ages = range(newest, newest + (t.TREND_STEPS + 1) * period)
     if not all(age in facts.samples for age in ages):
         return None
     lows = [
         min(facts.samples[age].due for age in ages[at : at + period]) for at in range(0, len(ages), period)
     ]
     now, first = facts.backlog, facts.samples[ages[-1]]
-    rises, finished = sum(later > earlier for later, earlier in pairwise(lows)), now.finished - first.finished
+    rises = sum(later > earlier for later, earlier in pairwise(lows))
+    finished = max(0, now.finished - first.finished)
     has_grown = lows[0] - lows[-1] >= max(t.GROWTH_JOBS, t.GROWTH_SHARE * finished)
-    if not (min(lows) and has_grown and rises >= _SAMPLES - 1 and min(now.due, lows[0]) > lows[1]):
+    if not (min(lows) and has_grown and rises >= t.TREND_STEPS - 1 and min(now.due, lows[0]) > lows[1]):
         return None
     return f"from {lows[-1]:,} to {now.due:,} jobs in {ages[-1]} minutes, while {finished:,} finished"
 
@@ -302,7 +298,7 @@ def _many_died(jobs: Jobs) -> bool:
 
 
 def _most_failed(jobs: Jobs) -> bool:
-    return jobs.failed > 2 * jobs.completed
+    return jobs.failed > t.FAILED_FACTOR * jobs.completed
 
 
 def _name(queue: str, task: str) -> str:

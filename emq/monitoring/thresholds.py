@@ -19,6 +19,12 @@ HUNG_MS = 4 * MINUTE_MS
 HUNG_FACTOR = 2
 """A run without a timeout hangs once it has shown no progress for HUNG_MS, and for this multiple of its usual time."""
 
+HUNG_SLOTS = 0.5
+"""The share of the slots that must hang for the lack of a free one to be blamed on them."""
+
+TREND_STEPS = 4
+"""The minutes over which a backlog is judged. Slow growth is judged over as many windows."""
+
 GROWTH_JOBS = 10
 GROWTH_SHARE = 0.1
 """A growing backlog has gained this many jobs, and this share of the jobs that finished meanwhile."""
@@ -26,6 +32,9 @@ GROWTH_SHARE = 0.1
 FAILED_JOBS = 3
 FAILED_RUNS = 5
 FAILED_SHARE = 0.1
+FAILED_FACTOR = 2
+"""The least failures of a failing task: in number, as a share of its jobs, and as a multiple of its successes."""
+
 FAILURE_MEMORY_MS = HOUR_MS
 """How long a task that does not run again counts as failing."""
 
