@@ -79,7 +79,7 @@ class Plan:
     contenders: Sequence[Contender] = (ALONE, OUTBOX, *PEERS)
     rounds: int = 3
     transactions: int = 3_000
-    pickups: int = 9
+    pickups: int = 25
     backlogs: Sequence[int] = (10_000, 100_000)
     idle_s: int = 10
 

@@ -72,6 +72,7 @@ class Connection:
 
     def __init__(self, table: Table, run_blocking: RunBlocking | None) -> None:
         self._table = table
+        self.is_async: bool = run_blocking is not None
         self._run_blocking = run_blocking or _DaemonThread()
         self._call: asyncio.Task[Any] | None = None
 

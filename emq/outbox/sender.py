@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import logging
 from collections.abc import Callable, Sequence
 from dataclasses import replace
@@ -29,6 +30,10 @@ UNAVAILABLE_DELAY_MS = 2_000
 """How long a row waits after the queue has refused it, or while its part of a cluster is unavailable."""
 
 MAX_RECHECK_MS = 3_600_000
+
+HEAD_START_S = 0.002
+"""How long this process's workers get to start the sent jobs, before an async driver takes up their event loop to
+record the rows. A full batch does not wait, because more rows are due."""
 
 log: logging.Logger = logging.getLogger("emq.outbox")
 
@@ -77,6 +82,8 @@ class Sender:
                     if row.id not in sent:
                         reason = KEPT if row.is_restored else type(error).__name__
                         self._postpone(row, UNAVAILABLE_DELAY_MS, reason)
+        if self._database.is_async and self._changes.sent and len(self.rows) < BATCH_ROWS:
+            await asyncio.sleep(HEAD_START_S)
         self.losses = await self._database.run(lambda table: self._changes.record(table, unix_ms()))
         await self._receipts.forget(self._changes.ended)
 

@@ -12,6 +12,7 @@ from emq.errors import OutboxError
 from emq.ids import unix_ms
 from emq.outbox import relay as outbox_relay
 from emq.outbox import sender
+from emq.outbox.rows import KEPT
 from tests.support.log_events import records
 from tests.support.servers import in_matrix
 from tests.support.waiting import eventually, running, until
@@ -262,3 +263,24 @@ async def test_a_handler_relays_on_a_new_connector_after_its_first_has_closed(sh
             await emq.Worker(conn.queue(shop.queue), handler).run(until_empty=True)
 
     assert shop.ran == ["first", "second"]
+
+
+@pytest.mark.parametrize(
+    ("store", "rows", "has_head_start"), [("async", 1, True), ("async", 2, False), ("sqlalchemy", 1, False)]
+)
+async def test_an_async_driver_lets_jobs_start_before_it_records_a_partial_batch(
+    shop, jobs, monkeypatch, rows, has_head_start
+):
+    seen = []
+
+    async def look(_seconds):
+        seen.append(((await jobs.counts()).pending, shop.rows()[0].sent_ms))
+
+    monkeypatch.setattr(sender, "asyncio", Mock(sleep=look))
+    monkeypatch.setattr(sender, "BATCH_ROWS", 2)
+    shop.write(["order"] * rows)
+
+    await shop.relay_once(jobs.conn)
+
+    assert seen == ([(1, None)] if has_head_start else [])
+    assert [row.error for row in shop.rows()] == [KEPT] * rows
