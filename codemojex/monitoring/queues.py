@@ -16,7 +16,7 @@ from emq.monitoring.status import Status
 from emq.monitoring.work_names import naming_work
 
 _ROLE_BY_WORK = {"scoring": Role.WORKER, "notifications": Role.NOTIFIER, "coaching": Role.WORKER}
-_REFUSAL_FIX = "check its free memory, `maxmemory` and its disk; guesses are saved and scored afterwards"
+_REFUSAL_FIX = "restore the queue server; guesses are saved, and scored afterwards"
 
 
 def work_by_queue(settings: Settings) -> dict[str, str]:

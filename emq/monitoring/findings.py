@@ -58,6 +58,8 @@ class Finding:
 
     def command(self, program: str = "emq") -> str:
         """Return the command to run next."""
+        if self.topic == "queues":
+            return f"{program} queues"
         words = ["browse", self.queue, self.topic] if self.topic in _LISTS else [self.topic, self.queue]
         selection = ["--task", self.task] if self.task not in ("", OTHER_TASKS) else []
         return f"{program} {shlex.join([*words, *selection])}"

@@ -25,13 +25,11 @@ def judge(facts: Facts) -> list[Finding]:
 
 def _refusal(facts: Facts) -> Iterator[Finding]:
     if (error := facts.refusal) is not None:
-        cause = (
-            "it is out of memory"
-            if error.code == "OOM"
-            else f"{error.code} {error.message}".partition(". ")[0]
-        )
-        message = f"The queue server refuses new jobs: {cause.rstrip('.')}."
-        yield Finding(facts.queue, message, "stats", Kind.REFUSING_SERVER, error.code)
+        cause = f"{error.code} {error.message}".partition(". ")[0].rstrip(".") + ". See its log"
+        if error.code == "OOM":
+            cause = "it is out of memory. Raise maxmemory, or shrink the largest queue"
+        message = f"The queue server refuses new jobs: {cause}."
+        yield Finding(facts.queue, message, "queues", Kind.REFUSING_SERVER, error.code)
 
 
 # Workers

@@ -77,7 +77,8 @@ async def _jobs(terminal, conn, queue):
 async def _work(terminal, conn, queue):
     (terminal.folder / "handlers.py").write_text(HANDLERS)
     for handler in ("succeeds", "fails"):
-        await emq.Jobs(conn, queue).enqueue(id := emq.mint("JOB"), "payload")
+        for id in emq.mint_many("JOB", 5):  # enough dead letters for `emq queues` to list a problem
+            await emq.Jobs(conn, queue).enqueue(id, "payload")
         await terminal.run(f"emq work handlers:{handler} {queue} --until-empty --attempts 1 --json", handler)
         await terminal.run(f"emq job {queue} {id} --json", f"its handler {handler}")
     await terminal.run(f"emq work handlers:missing {queue} --until-empty", "no such handler")
