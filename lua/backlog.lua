@@ -15,7 +15,7 @@ BUILT  pending      zset    waiting jobs without a lane
        schedule     zset    job id -> due time
        metrics:completed hash the count
        metrics:failed hash the count
-REPLY  {due, rated, finished, claimable, leased}  see shared/count_backlog.lua; the last two are 1 or 0
+REPLY  {due, rated, finished, claimable, leased, blocking}  see shared/count_backlog.lua; the two flags are 1 or 0
 ]]
 local active, base = KEYS[1], KEYS[2]
 
@@ -25,4 +25,4 @@ local active, base = KEYS[1], KEYS[2]
 local due, rated = count_backlog()
 local claimable = due > 0 and redis.call('EXISTS', base .. 'pending', base .. 'ring') > 0
 local last_deadline = tonumber(redis.call('ZRANGE', active, -1, -1, 'WITHSCORES')[2] or '0')
-return { due, rated, count_finished(), claimable and 1 or 0, last_deadline > now and 1 or 0 }
+return { due, rated, count_finished(), claimable and 1 or 0, last_deadline > now and 1 or 0, blocking }

@@ -12,6 +12,7 @@ import typer
 
 from ..connection.connector import Connector
 from ..errors import EmqError, Gone, WrongState
+from ..ids import is_valid
 from ..keys import Keyspace
 from ..monitoring.display import describe_lane, format_count, lane_name, text
 from ..monitoring.fleet import describe_extra_run
@@ -94,7 +95,7 @@ def requeue(
         if not as_json:
             echo(f"Requeued {format_count(examined_count - len(failures), 'dead letter')} in {queue}.")
         if task and not examined_count:
-            advice = f"see {program()} dead {queue} --counts"
+            advice = f"add --retries to run its retries now, or see {program()} dead {queue} --counts"
             echo(f"emq: no dead letter has the task {task.task}; {advice}", err=True)
         await _report_dead_children(conn, queue, parents)
         return failures
@@ -127,6 +128,8 @@ def remove(
         _remove_task(queue, task.task, delayed, url, yes, as_json)
         return
     ids = [extract_job_id(id) for id in ids or ()]
+    if not any(map(is_valid, ids)):
+        echo("emq: to select jobs by their task, use --task NAME", err=True)
     confirm(f"Permanently delete {format_count(len(ids), 'job')} from {queue}?", yes)
     _raise_if_failed(on(url, lambda conn: _apply_to_jobs(ids, Admin(conn, queue).remove, "removed", as_json)))
 

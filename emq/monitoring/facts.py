@@ -15,7 +15,7 @@ from ..keys import Keyspace, wake_key
 from ..queue.admin import parse_scores
 from ..queue.jobs import Queue
 from ..queue.search import Search
-from ..queue.views import Ages, Rate
+from ..queue.views import Ages, Failure, Rate, history
 from ..results import Counts
 from ..scripts import script
 from ..support.digits import read_number
@@ -59,6 +59,7 @@ class Backlog(NamedTuple):
         finished: how many jobs have ever completed or died.
         is_claimable: whether a worker with a free slot would get a job. A lane's limit can prevent that.
         is_leased: whether some worker holds an unexpired lease.
+        blocking: the scheduled jobs that block an ordered lane, each with the number of jobs behind it.
     """
 
     due: int = 0
@@ -66,6 +67,7 @@ class Backlog(NamedTuple):
     finished: int = 0
     is_claimable: bool = False
     is_leased: bool = False
+    blocking: tuple[tuple[str, int], ...] = ()
 
 
 class Jobs(NamedTuple):
@@ -90,6 +92,15 @@ class Schedule(NamedTuple):
     due_ms: int
     last_run: Run | None = None
     blocker: str | None = None
+
+
+class Blocker(NamedTuple):
+    """A job whose retries block an ordered lane: the jobs behind it, and its last failures."""
+
+    depth: int
+    id: str
+    task: str
+    failures: tuple[Failure, ...]
 
 
 class Suspect(NamedTuple):
@@ -137,6 +148,7 @@ class Facts:
     usual_ms: Mapping[str, float] = field(default_factory=dict)
     lanes: Mapping[str, tuple[int, int]] = field(default_factory=dict)
     suspects: Sequence[Suspect] = ()
+    blockers: Sequence[Blocker] = ()
 
     @property
     def alive(self) -> list[WorkerRow]:
@@ -196,6 +208,8 @@ async def gather_facts(queue: Queue, snapshot: Snapshot | None = None) -> Facts:
         unknown=await _read_waits(queue, fields_of(unknown)),
         schedules=await _read_schedules(queue),
     )
+    if facts.backlog.blocking:
+        facts = replace(facts, blockers=await _read_blockers(queue, dict(facts.backlog.blocking)))
     if len(facts.lost) >= CRASHES:
         facts = replace(facts, suspects=await _read_suspects(queue, now_ms))
     return await (_add_long_runs if facts.alive else _add_signs_of_life)(queue, facts)
@@ -207,8 +221,10 @@ async def read_backlog(queue: Queue) -> Backlog:
     Source: lua/backlog.lua
     """
     k = Keyspace(queue.name)
-    due, rated, finished, claimable, leased = await queue.conn.run(script("backlog"), (k.active, k.base), ())
-    return Backlog(due, rated, finished, bool(claimable), bool(leased))
+    reply = await queue.conn.run(script("backlog"), (k.active, k.base), ())
+    due, rated, finished, claimable, leased, blocking = reply
+    depths = tuple((id.decode(), depth) for id, depth in blocking)
+    return Backlog(due, rated, finished, bool(claimable), bool(leased), depths)
 
 
 async def _probe(queue: Queue) -> ServerError | None:
@@ -244,6 +260,16 @@ async def _read_schedules(queue: Queue) -> dict[str, Schedule]:
         name: Schedule(due_ms, runs.get(name), blocker.decode() if isinstance(blocker, bytes) else None)
         for (name, due_ms), blocker in zip(times.items(), blockers, strict=True)
     }
+
+
+async def _read_blockers(queue: Queue, depths: Mapping[str, int]) -> list[Blocker]:
+    jobs = [job for job in await Search(queue).labels([*depths]) if job.state == "retrying"]
+    lines = await _read_each(queue, [("HGET", Keyspace(queue.name).job(job.id), "history") for job in jobs])
+    return [
+        Blocker(depths[job.id], job.id, job.task, history(text))
+        for job, text in zip(jobs, lines, strict=True)
+        if text
+    ]
 
 
 async def _read_suspects(queue: Queue, now_ms: int) -> list[Suspect]:

@@ -21,6 +21,7 @@ class Kind(StrEnum):
     STALLED_OUTBOX = "stalled_outbox"
     STALLED_QUEUE = "stalled_queue"
     UNKNOWN_TASK = "unknown_task"
+    BLOCKED_LANE = "blocked_lane"
     GROWING_BACKLOG = "growing_backlog"
     OVERDUE_SCHEDULE = "overdue_schedule"
     FAILED_SCHEDULE = "failed_schedule"

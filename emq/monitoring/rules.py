@@ -18,7 +18,14 @@ def judge(facts: Facts) -> list[Finding]:
     """Return the problems and the notices of a queue."""
     findings = [*_refusal(facts)]
     if facts.refusal is None or facts.refusal.code == "OOM":  # otherwise heartbeats are refused too
-        for rule in (_absent_workers, _live_workers, _waiting_work, _unknown_tasks, _failures):
+        for rule in (
+            _absent_workers,
+            _live_workers,
+            _waiting_work,
+            _blocked_lanes,
+            _unknown_tasks,
+            _failures,
+        ):
             findings += rule(facts)
     return [*findings, *_held_jobs(facts)]
 
@@ -197,6 +204,23 @@ def _growth(facts: Facts, period: int) -> str | None:
     if not (min(lows) and has_grown and rises >= t.TREND_STEPS - 1 and min(now.due, lows[0]) > lows[1]):
         return None
     return f"from {lows[-1]:,} to {now.due:,} jobs in {ages[-1]} minutes, while {finished:,} finished"
+
+
+def _blocked_lanes(facts: Facts) -> Iterator[Finding]:
+    """Yield the longest ordered lane that waits for a job which keeps failing."""
+    lasting = [
+        job
+        for job in facts.blockers
+        if len(job.failures) > 1 and facts.now_ms - job.failures[0].at_ms > t.LASTING_MS
+    ]
+    if lasting:
+        depth, id, task, _ = max(lasting)
+        others = f" In all, {len(lasting):,} lanes are blocked." if lasting[1:] else ""
+        message = (
+            f"An ordered lane in queue {facts.queue} has {format_count(depth, 'job')} waiting behind {id}, "
+            f"which has been failing for over {_minutes(t.LASTING_MS)}.{others}"
+        )
+        yield Finding(facts.queue, message, "scheduled", Kind.BLOCKED_LANE, task, task=task)
 
 
 def _held_jobs(facts: Facts) -> Iterator[Finding]:

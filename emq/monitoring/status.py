@@ -105,7 +105,10 @@ class Status:
             return f"No problems found, and {waiting}. {older} before 0.7.0 cannot report whether work moves."
         minutes = [jobs for each in self.facts for task in each.recent.values() for jobs in task]
         finished = sum(jobs.completed + jobs.dead for jobs in minutes)
-        is_well = not (self.findings or any(each.backlog.due and not each.recent for each in self.facts))
+        is_well = not (
+            self.findings
+            or any(each.blockers or (each.backlog.due and not each.recent) for each in self.facts)
+        )
         return (
             f"{'All is well' if is_well else 'No problems found'}: {format_count(len(alive), 'worker')} finished "
             f"{format_count(finished, 'job')} in {WINDOW_MINUTES} minutes, and {waiting}."

@@ -1,4 +1,6 @@
-local SAMPLE_LANES = 500
+local SAMPLE_LANES, MAX_BLOCKERS = 500, 100
+
+local blocking = {} -- the scheduled jobs that block an ordered lane, each with the number of jobs behind it
 
 -- Return whether a queue's own rate limit holds its jobs back. A short period is seldom quite full at one instant.
 local function is_used_up(rate)
@@ -18,9 +20,10 @@ local function count_lanes(groups)
     local resting = redis.call('ZMSCORE', base .. 'resting', unpack(groups))
     local blockers = redis.call('HMGET', base .. 'gordered', unpack(groups))
     for i, group in ipairs(groups) do
-      local is_blocked = blockers[i] and redis.call('ZSCORE', base .. 'schedule', blockers[i])
-      local depth = paused[i] == 0 and not is_blocked and redis.call('ZCARD', base .. 'g:' .. group .. ':pending') or 0
-      if resting[i] and tonumber(resting[i]) > now - 1000 then
+      local depth = paused[i] == 0 and redis.call('ZCARD', base .. 'g:' .. group .. ':pending') or 0
+      if depth > 0 and blockers[i] and redis.call('ZSCORE', base .. 'schedule', blockers[i]) then
+        blocking[#blocking + 1] = #blocking < MAX_BLOCKERS and { blockers[i], depth } or nil
+      elseif resting[i] and tonumber(resting[i]) > now - 1000 then
         rated = rated + depth
       else
         due = due + depth

@@ -168,6 +168,8 @@ def browse(
     ids = read_from(url, read)
     if len(ids) == number:
         echo(f"emq: there may be more: --before {ids[-1]}", err=True)
+    elif task and not (ids or before):
+        echo(f"emq: no {state} job in {queue} has the task {task.task}", err=True)
 
 
 def job(

@@ -29,6 +29,9 @@ async def exercise(game, terminal):
     await _liveness(terminal, f"{queue}.work")
     await _repair(terminal, game.app.queue, f"{queue}.repair")
     await _fail(terminal, queue)
+    await game.app.queue.command(
+        "ZADD", emq.Keyspace(f"{queue}.work").repeat, 1, "overdue"
+    )  # a problem to list
     await _servers(terminal, queue)
 
 
@@ -77,8 +80,7 @@ async def _jobs(terminal, conn, queue):
 async def _work(terminal, conn, queue):
     (terminal.folder / "handlers.py").write_text(HANDLERS)
     for handler in ("succeeds", "fails"):
-        for id in emq.mint_many("JOB", 5):  # enough dead letters for `emq queues` to list a problem
-            await emq.Jobs(conn, queue).enqueue(id, "payload")
+        await emq.Jobs(conn, queue).enqueue(id := emq.mint("JOB"), "payload")
         await terminal.run(f"emq work handlers:{handler} {queue} --until-empty --attempts 1 --json", handler)
         await terminal.run(f"emq job {queue} {id} --json", f"its handler {handler}")
     await terminal.run(f"emq work handlers:missing {queue} --until-empty", "no such handler")

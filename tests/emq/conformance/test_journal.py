@@ -171,11 +171,11 @@ async def test_the_backlog_counts_only_the_jobs_that_need_a_worker(jobs: emq.Que
     await fill(4, 4)
     await jobs.conn.command("SREM", keys.groups, await fill(5, 2))  # as from EchoMQ
     await jobs.enqueue(emq.mint("JOB"), b"")
-    assert await read_backlog(jobs) == (7, 20, 1, True, False)
+    assert await read_backlog(jobs) == (7, 20, 1, True, False, ((first.id, 100),))
 
     await jobs.admin.rate(2, per_ms=HOUR_MS)
     await jobs.lanes.claim_any(1)
-    assert await read_backlog(jobs) == (6, 20, 1, True, True)
+    assert (await read_backlog(jobs))[:5] == (6, 20, 1, True, True)
     await jobs.lanes.claim_any(1)
     assert (await read_backlog(jobs))[:2] == (0, 25)
     await jobs.admin.pause()

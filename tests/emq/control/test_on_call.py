@@ -257,6 +257,18 @@ async def test_a_misspelt_task_does_not_look_like_an_empty_queue(emq_, flags):
     assert (result.stdout, "send_mial" in result.stderr) == ("", True)
 
 
+@pytest.mark.parametrize(
+    ("command", "code", "advice"),
+    [
+        (("browse", "--task"), 0, "send_mial"),
+        (("requeue", "--task"), 0, "--retries"),
+        (("remove",), 1, "--task"),
+    ],
+)
+async def test_a_task_name_that_selects_nothing_gets_advice(emq_, command, code, advice):
+    assert advice in (await emq_(*command, "send_mial", code=code)).stderr
+
+
 @pytest.mark.parametrize("path", ["metrics", "tasks", "reports"])
 async def test_the_first_section_that_an_application_adds_at_a_path_is_served(path):
     site = console.Site(None)

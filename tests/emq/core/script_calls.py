@@ -220,7 +220,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
         1,
         lambda jobs, _: journal.write_heartbeat(jobs, "w", None, 0, [("SCARD", "declarations", "", 0)] * 2),
     ),
-    ("backlog", "facts.read_backlog", [0] * 5, lambda jobs, _: facts.read_backlog(jobs)),
+    ("backlog", "facts.read_backlog", [0, 0, 0, 0, 0, []], lambda jobs, _: facts.read_backlog(jobs)),
     ("repeat_fire", "Repeats.run", 1, lambda jobs, _: jobs.repeats.run("report")),
     ("tick", "tick.read_needs", [], lambda jobs, _: tick.read_needs(jobs, waits=True, copies=True)),
     ("lane_reassign", "Lanes.reassign", 1, lambda jobs, _: jobs.lanes.reassign(ID, GROUP)),

@@ -175,6 +175,26 @@ async def test_a_job_of_an_unknown_task_is_news_for_the_next_heartbeat(app, jobs
         await until(lambda: gather_facts(jobs), holds=lambda facts: facts.unknown)
 
 
+async def test_an_ordered_lane_is_blocked_by_a_job_s_failures_but_not_by_its_delay(jobs, keys):
+    await add_worker(jobs)
+    await jobs.lanes.limit(lane := emq.group("CUS", 1), 1, ordered=True)
+    await jobs.lanes.enqueue_many([(lane, *call("sync")) for _ in range(3)])
+    for delay_ms in (0, HOUR_MS):
+        await jobs.promote()
+        (job,) = await jobs.lanes.claim_any(1)
+        await jobs.retry(job.id, job.token, max_attempts=9, delay_ms=delay_ms, error="bad address")
+    assert await problems(jobs) == []
+
+    await jobs.conn.command("HSET", keys.job(job.id), "history", "1 1 bad address\n2 2 bad address")
+    assert await problems(jobs) == [("blocked_lane", "sync")]
+
+    await jobs.conn.command("ZADD", keys.schedule, 1, job.id)
+    await jobs.promote()
+    (job,) = await jobs.lanes.claim_any(1)
+    await jobs.delay(job.id, job.token, delay_ms=HOUR_MS)
+    assert await problems(jobs) == []
+
+
 async def test_a_long_run_is_compared_with_its_task_s_last_day(jobs):
     await jobs.enqueue(*call("send"))
     await add_runs(jobs, runs_of("export", [6 * MINUTE_MS]), runs_of("sync", [5]), hours_ago=23)

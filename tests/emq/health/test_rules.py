@@ -5,10 +5,11 @@ from __future__ import annotations
 import pytest
 
 from emq.connection.resp import ServerError
-from emq.monitoring.facts import Jobs, Schedule, Streak, Suspect
+from emq.monitoring.facts import Blocker, Jobs, Schedule, Streak, Suspect
 from emq.monitoring.findings import Kind
 from emq.monitoring.journal import Run
 from emq.monitoring.rules import judge
+from emq.queue.views import Failure
 from tests.emq.health.scenes import HOUR, MINUTE, NOW, SECOND, backlogs, lost, runs, scene, task, worker
 
 BLOCKED = {"task:sync": Schedule(NOW + MINUTE, blocker="sync0")}
@@ -26,6 +27,12 @@ def failing(jobs, runs, lasted=5 * MINUTE, successes=3_000, outcome="failed", ag
     return scene(
         worker(), tasks=[task(successes, runs, outcome, ago)], streaks=streaks, **{"dead": 1} | facts
     )
+
+
+def blocked(*minutes_ago):
+    """Return an ordered lane behind a job that failed at these times."""
+    failures = tuple(Failure(NOW - ago * MINUTE, 1, "") for ago in minutes_ago)
+    return scene(worker(), blockers=[Blocker(125, "j", "sync", failures)])
 
 
 def minutes(*jobs):
@@ -55,6 +62,7 @@ INCIDENTS = {
             worker(), **backlogs(*(600 + 200 * (at // 5) - 100 * (at % 5) for at in range(25)))
         ),
     },
+    "blocked_lane": {"its first job keeps failing": blocked(4, 3, 2, 1)},
     "stalled_queue": {"with free slots": scene(worker(), **backlogs(5, 5, 5, 5, 5, per_minute=0))},
     "no_worker": {
         "jobs wait": scene(due=1, waited=31 * SECOND),
@@ -140,6 +148,8 @@ HEALTHY = {
     "jobs run, and wait for their retries": scene(
         worker(), recent={"send": [Jobs(failed=2)]}, **backlogs(1, 1, 1, 1, 1, per_minute=0)
     ),
+    "an ordered lane has waited two minutes for a retry": blocked(2, 1, 0),
+    "an ordered lane waits for one late retry": blocked(9),
     "a serial worker is busy elsewhere": scene(worker(serial=True), **backlogs(5, 5, 5, 5, 5, per_minute=0)),
     "every slot has a long job": scene(
         worker(*runs(16, timeout_ms=HOUR)), **backlogs(5, 5, 5, 5, 5, per_minute=0)
