@@ -27,7 +27,7 @@ BUILT  journal:seen zset    worker -> its latest heartbeat, server ms
        journal:streaks hash task -> when its streak began, and its numbers of jobs and runs
        journal:unknown hash task -> a job that waits for a worker that can run it
        journal:backlog list the minute, the due jobs and the finished jobs, newest first
-       job:<noted>  hash    whether such a job still waits
+       job:<id>     hash    whether such a job still waits
        repeat:<name> hash   `run`
        pending      zset    waiting jobs without a lane
        meta         hash    `paused` and `rate`
@@ -147,11 +147,11 @@ local function add_jobs(task, counts, streak)
 end
 
 -- Keep the job that was noted first, because it has waited longest.
-local function note_unknown(task, id)
+local function note_unknown(task, reported)
   local key = base .. 'journal:unknown'
-  local noted = redis.call('HGET', key, task)
-  local job = noted and redis.call('HMGET', base .. 'job:' .. noted, 'waited', 'state')
-  set_bounded(key, task, job and job[1] and job[2] ~= 'dead' and noted or id)
+  local id = redis.call('HGET', key, task)
+  local job = id and redis.call('HMGET', base .. 'job:' .. id, 'waited', 'state')
+  set_bounded(key, task, job and job[1] and job[2] ~= 'dead' and id or reported)
 end
 
 local function sample_backlog()

@@ -26,7 +26,7 @@ _TIME_LABELS = {
     Kind.FAILED_SCHEDULE: "It ended",
     Kind.FAILING_TASK: "It last failed",
     "workers": "It was last seen",
-    "active": "The oldest began",
+    "active": "The oldest run began",
 }
 
 
