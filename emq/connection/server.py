@@ -172,9 +172,10 @@ class Server:
             await self._pool.ensure_connection(connection)
         except (redis_errors.RedisError, OSError, ValueError) as error:
             raise self._connect_error(connection, error) from error
-        if task and task.cancelling() > cancel_count:
-            # Python 3.11's wait_for, which redis-py sends its handshake with, may swallow a cancellation.
-            raise asyncio.CancelledError
+        finally:
+            if task and task.cancelling() > cancel_count:
+                # Python 3.11's wait_for, which redis-py sends its handshake with, may swallow a cancellation.
+                raise asyncio.CancelledError
 
     def _connect_error(self, connection: AbstractConnection, error: BaseException) -> NotSent:
         for cause in _causes(error):

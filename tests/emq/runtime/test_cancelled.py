@@ -36,6 +36,18 @@ async def test_connecting_can_be_cancelled_at_any_moment(real_server_url: str) -
     gc.collect()
 
 
+async def test_connecting_to_a_frozen_server_can_be_cancelled_at_any_moment(own_real_server) -> None:
+    # Older versions of redis-py begin with a handshake, which then times out.
+    own_real_server.pause()
+    try:
+        for steps in range(30):
+            await cancel_after(
+                steps, asyncio.create_task(emq.connect(own_real_server.url + "&socket_timeout=1"))
+            )
+    finally:
+        own_real_server.resume()
+
+
 async def test_a_command_that_opens_a_connection_can_be_cancelled_at_any_moment(
     real_server_url: str, queue: str
 ) -> None:

@@ -82,6 +82,10 @@ async def test_only_the_crashing_job_dies(valkey_url: str, queue: str, attempts:
             )
             codes.append(await asyncio.wait_for(worker.wait(), 60))
             await expire_all(make)
+            for id in await make.members(
+                make.keys.schedule
+            ):  # the next worker does not wait for this one's suspects
+                await conn.command("ZADD", make.keys.schedule, 1, id)
 
         assert await make.members(make.keys.dead) == [poison]
         assert (await make.jobs.counts()).completed == 10
