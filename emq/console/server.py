@@ -149,7 +149,8 @@ class _Console:
             await exchange.send(401, message, {**PLAIN_TEXT_HEADERS, "WWW-Authenticate": "Bearer"})
             return
         try:
-            from ..monitoring.prometheus import _response, registry  # an optional dependency
+            from ..monitoring.prometheus import _response  # these need an optional dependency
+            from ..prometheus import registry
         except ImportError as error:
             raise Refusal(HTTPStatus.NOT_IMPLEMENTED, "/metrics needs emq's `prometheus` extra.") from error
         try:

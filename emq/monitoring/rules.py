@@ -58,17 +58,15 @@ def _absent_workers(facts: Facts) -> Iterator[Finding]:
 def _abandoned_work(facts: Facts) -> str | None:
     """Describe what a worker would have done by now, unless one without heartbeats may be serving the queue."""
     ages, backlog = facts.snapshot.ages, facts.backlog
-    is_restarting = facts.now_ms - (facts.stopped_ms or 0) < t.ABANDONED_MS
-    if backlog.is_leased or facts.has_moved or facts.snapshot.paused or is_restarting:
+    if backlog.is_leased or facts.has_moved or facts.snapshot.paused:
         return None
-    if backlog.due and max(ages.pending or 0, ages.in_lanes or 0) > t.ABANDONED_MS:
-        return format_count(backlog.due, "waiting job")
+    if facts.now_ms - (facts.stopped_ms or 0) >= t.ABANDONED_MS:  # otherwise its worker may be restarting
+        if backlog.due and max(ages.pending or 0, ages.in_lanes or 0) > t.ABANDONED_MS:
+            return format_count(backlog.due, "waiting job")
+        if facts.woken_ms is not None and facts.now_ms - facts.woken_ms > t.ABANDONED_MS:
+            return "unrelayed outbox commits"
     late_ms = (facts.now_ms - schedule.due_ms for schedule in facts.schedules.values())
-    if max(ages.overdue or 0, ages.lapsed or 0, *late_ms) > t.OVERDUE_MS:
-        return "overdue jobs"
-    if facts.woken_ms is not None and facts.now_ms - facts.woken_ms > t.ABANDONED_MS:
-        return "unrelayed outbox commits"
-    return None
+    return "overdue jobs" if max(ages.overdue or 0, ages.lapsed or 0, *late_ms) > t.OVERDUE_MS else None
 
 
 def _keep_crashing(facts: Facts) -> bool:
@@ -294,7 +292,7 @@ def _failure_of(facts: Facts, task: TaskRow) -> str | None:
     if quiet_ms > (t.FAILURE_MEMORY_MS if counts.dead or counts.scheduled else MINUTE_MS):
         return None
     successes, streak = task.total.runs - task.total.failures, facts.streaks.get(task.name)
-    if task.last_run.outcome == "dead" and not successes and task.total.runs >= t.FAILED_JOBS:
+    if task.last_run.outcome != "failed" and not successes and task.total.runs >= t.FAILED_JOBS:
         return f"its last {task.total.runs:,} runs failed"
     if streak and task.last_run.outcome != "completed" and facts.now_ms - streak.since_ms > t.LASTING_MS:
         stops_schedule = any(schedule.blocker == task.last_run.id for schedule in facts.schedules.values())

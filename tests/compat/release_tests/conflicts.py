@@ -11,6 +11,11 @@ _EARLY = Path(__file__).with_name("80f80da.txt").read_text("utf-8").splitlines()
 # The releases whose tests fail, the reason, and a part of each test's id.
 CONFLICTS = [
     (
+        ["fe328bc"],
+        "Wording: the advice for a failing task leads to its errors, instead of the table of all tasks.",
+        ["test_the_first_page_and_stats_report_the_same_problems_with_working_links"],
+    ),
+    (
         ["3a2e30e"],
         "An outbox row is deleted when its job ends, instead of 30 seconds after it is sent.",
         ["test_after_a_night_sent_rows_are_only_deleted_and_unsent_ones_run"],

@@ -192,7 +192,7 @@ async def test_metrics_need_the_token_which_opens_nothing_else_as_a_bearer(jobs,
 async def test_a_scrape_fails_without_the_server_or_the_extra(monkeypatch):
     async with console.serving(console.Site(None)) as address:
         assert (await scrape(address))[0] == 503
-        monkeypatch.setitem(sys.modules, "emq.monitoring.prometheus", None)
+        monkeypatch.setitem(sys.modules, "emq.prometheus", None)
         assert (await scrape(address))[0] == 501
 
 
@@ -209,7 +209,7 @@ async def test_an_applications_section_keeps_its_path():
 async def test_queues_lists_problems_in_json_too(emq_server):
     async with emq.connect(emq_server) as conn:
         await fail(conn.queue("mail"), call("flaky"))
-        await add_runs(conn.queue("mail"), runs_of("flaky", [1] * 4, 4, "dead"))
+        await add_runs(conn.queue("mail"), runs_of("flaky", [1] * 4, 4))
 
     (row,) = lines(await asyncio.to_thread(run_here, ("queues", "--json", "--url", emq_server), "", 0))
 
