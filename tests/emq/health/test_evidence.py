@@ -31,7 +31,9 @@ def _fast_heartbeats(monkeypatch):
 
 @pytest.fixture
 def app(valkey_url):
-    return emq.App(valkey_url)
+    app = emq.App(valkey_url)
+    yield app
+    app._producer.close()
 
 
 def call(task, **arguments):
@@ -242,6 +244,7 @@ async def test_a_commit_that_no_relay_has_seen_shows_that_work_waits(jobs, tmp_p
     )  # the worker exits before it listens
     await emq.Worker(jobs, emq.tasks(app)).run(until_empty=True)
     assert (await gather_facts(jobs)).woken_ms is None
+    app._producer.close()
     engine.dispose()
 
 

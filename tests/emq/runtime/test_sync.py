@@ -52,12 +52,13 @@ async def test_sync_enqueue_methods_match_the_async_ones(
 
 
 async def test_threads_share_one_producer(producer: sync.Producer, jobs: emq.Jobs, queue: str) -> None:
+    earlier = set(threading.enumerate())  # another test's app may not have been collected yet
     with ThreadPoolExecutor(8) as threads:
         verdicts = list(threads.map(lambda id: producer.queue(queue).enqueue(id, ""), ids(200)))
 
     assert verdicts == [emq.ENQUEUED] * 200
     assert await jobs.pending_size() == 200
-    assert sum(thread.name == "emq-producer" for thread in threading.enumerate()) == 1
+    assert sum(thread.name == "emq-producer" for thread in set(threading.enumerate()) - earlier) == 1
 
 
 def test_errors_propagate_to_the_caller(producer: sync.Producer, queue: str) -> None:
