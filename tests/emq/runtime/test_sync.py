@@ -87,15 +87,15 @@ def test_call_racing_with_close_raises_closed(producer: sync.Producer) -> None:
 
 
 async def test_garbage_collected_producer_stops_its_thread(valkey_url: str, queue: str) -> None:
-    def threads() -> int:
-        return sum(thread.name == "emq-producer" for thread in threading.enumerate())
+    def threads() -> set[threading.Thread]:
+        return {thread for thread in threading.enumerate() if thread.name == "emq-producer"}
 
     before = threads()
 
     for id, payload in pairs(3):
         sync.Producer(valkey_url).queue(queue).enqueue(id, payload)
 
-    await until(lambda: threads() == before)
+    await until(lambda: threads() <= before)
 
 
 AT_EXIT = """
