@@ -14,6 +14,7 @@ import structlog
 from codemojex.config.settings import read_settings
 from codemojex.telemetry.logs import start_logs
 from codemojex.telemetry.redaction import collect_secrets
+from tests.support.commands import restoring_process_state
 
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"
 HOOK_SECRET = "plantedWebhookSecret-0001"
@@ -22,11 +23,8 @@ HOSTILE = "\x1bevil\x07\x9b\u202e\r"
 
 @pytest.fixture(autouse=True)
 def _restore_logging():
-    root = logging.getLogger()
-    handlers, level = root.handlers, root.level
-    yield
-    root.handlers, root.level = handlers, level
-    structlog.reset_defaults()
+    with restoring_process_state():
+        yield
 
 
 def _settings(**given):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import logging
 import os
 import queue
 import socket
@@ -16,7 +15,6 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-import structlog
 from sqlalchemy import update
 
 import emq.cli.main
@@ -25,6 +23,7 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.store.engine import open_store
 from codemojex.store.schema import games
 from tests.play.makers import NONCE, SECRET, open_table
+from tests.support.commands import restoring_process_state
 from tests.support.servers import Kind, ServerProcess, require_server
 
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"
@@ -56,17 +55,12 @@ def _environment(home: Path, monkeypatch: pytest.MonkeyPatch, **settings: str) -
         "CODEMOJEX_HOME": str(home),
         "LOG_LEVEL": "DEBUG",
     }
-    root, mask, interval = logging.getLogger(), os.umask(0o077), sys.getswitchinterval()
-    handlers, level = root.handlers, root.level
-    with monkeypatch.context() as patch:
+    with restoring_process_state(), monkeypatch.context() as patch:
+        os.umask(0o077)
         for name, value in (planted | settings).items():
             patch.setenv(name, value)
         patch.chdir(home)
         yield
-    os.umask(mask)
-    sys.setswitchinterval(interval)
-    root.handlers, root.level = handlers, level
-    structlog.reset_defaults()
 
 
 def _run_command(main, words: list[str], monkeypatch: pytest.MonkeyPatch) -> None:

@@ -17,6 +17,7 @@ from codemojex.config.settings import BadSettings, Settings, read_settings
 from codemojex.telemetry.logs import id_fields, start_logs
 from codemojex.telemetry.redaction import collect_secrets
 from codemojex.telemetry.sentry import SentryHandler
+from tests.support.commands import restoring_process_state
 
 pytestmark = pytest.mark.slow
 
@@ -43,11 +44,8 @@ def _settings(**given: object) -> Settings:
 
 @pytest.fixture(autouse=True)
 def _restore_logging() -> Iterator[None]:
-    root = logging.getLogger()
-    handlers, level = root.handlers, root.level
-    yield
-    root.handlers, root.level = handlers, level
-    structlog.reset_defaults()
+    with restoring_process_state():
+        yield
 
 
 def _fail(asked: str) -> None:

@@ -36,7 +36,7 @@ def run_in_folder(
         stdin_file, stdout, stderr = (stack.enter_context(_file()) for _ in range(3))
         stdin_file.buffer.write(stdin if isinstance(stdin, bytes) else (stdin or "").encode())
         stdin_file.seek(0)
-        stack.enter_context(_restoring_process_state())
+        stack.enter_context(restoring_process_state())
         stack.enter_context(mock.patch.dict(os.environ, environment, clear=True))
         stack.enter_context(mock.patch("tempfile.tempdir", None))  # tempfile caches TMPDIR
         stack.enter_context(chdir(folder))
@@ -71,14 +71,17 @@ def _text(file: IO[str]) -> str:
 
 
 @contextmanager
-def _restoring_process_state() -> Iterator[None]:
-    """Restore the process-wide state that a command changes."""
+def restoring_process_state() -> Iterator[None]:
+    """Restore the process-wide state that a command changes, even after a simulated kill."""
     root, mask, interval = logging.getLogger(), os.umask(0o022), sys.getswitchinterval()
     os.umask(mask)
     handlers, level = root.handlers, root.level
-    yield
-    os.umask(mask)
-    sys.setswitchinterval(interval)
-    root.handlers, root.level = handlers, level
-    structlog.reset_defaults()
-    warn_once.cache_clear()
+    try:
+        yield
+    finally:
+        os.umask(mask)
+        sys.setswitchinterval(interval)
+        root.handlers = handlers
+        root.setLevel(level)
+        structlog.reset_defaults()
+        warn_once.cache_clear()
