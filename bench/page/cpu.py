@@ -35,8 +35,7 @@ def section(data: Raw) -> str:
         [step, *(f"{costs[step]:,}" if costs[step] else "" for costs in by_role.values())] for step in steps
     ]
     report = data["report"]
-    rate = report["sent"] / report["seconds"]
-    cores = {role: us * rate / 1e6 for role, us in report["processor_us"].items()}
+    cores = {role: us * report["rate_in_window"] / 1e6 for role, us in report["processor_us"].items()}
     shares = ", ".join(
         f"{role} {share:.0%}" for role, share in sorted(cores.items(), key=lambda item: -item[1])
     )

@@ -9,7 +9,7 @@ import pytest
 
 from bench import __main__ as command
 from bench import page, records
-from bench.page import release
+from bench.page import cpu, release
 from bench.peers.measuring import BASELINE, RAW, TASKS
 from bench.records import ROOT, Raw, Record
 
@@ -51,6 +51,12 @@ def test_publishing_removes_the_results_of_earlier_runs(tmp_path):
     command.publish(RESULTS, tmp_path, tmp_path)
 
     assert records.load(tmp_path / "results") == RESULTS
+
+
+def test_cpu_shares_leave_out_the_backlog_that_is_answered_after_the_run():
+    report = {"seconds": 10, "sent": 6_000, "rate_in_window": 400, "processor_us": {"bot": 2_000}}
+
+    assert "bot 80%" in cpu.section(RESULTS["profile"].data | {"report": report})
 
 
 def _run(rate: float, *broken: str) -> Raw:
