@@ -159,7 +159,7 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
     plan = game.SMOKE if options.smoke else game.Plan()
     baseline_plan = measuring.SMOKE if options.smoke else measuring.Plan()
     distant_plan = distant.SMOKE if options.smoke else distant.Plan()
-    # These three are smaller than their defaults, so that the whole page takes under half an hour.
+    # These three are smaller than their defaults, so that the whole page takes about half an hour.
     comparison = comparing.ComparisonOptions(rounds=3)
     transactions_plan = transactions.Plan(transactions=1_500)
     idle_plan = idle.Plan() if options.sections == ["idle"] else idle.Plan(seconds=120)

@@ -26,7 +26,7 @@ def outdated_lines(readme: str, records: Mapping[str, Record]) -> list[str]:
         queues.standings(records["queues"].data)[1],
     )
     lines = [
-        *(_game(records["load"].data, records["baseline"].data) if "load" in records else ()),
+        *_game(records["load"].data, records["baseline"].data),
         *(_row(label, hosted_app, measure) for label, measure in _HOSTED_ROWS.items()),
         *(_row(label, typed_tasks, measure) for label, measure in _BULK_ROWS.items()),
     ]

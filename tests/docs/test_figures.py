@@ -18,13 +18,12 @@ APP, DJANGO = "emq.App", "emq's Django backend"
 # The README's words, the section and measures that they rest on, and whose results must be above whose.
 COMPARISONS = [
     ("faster than dramatiq, huey and Celery", "distant", "drain busy", [APP], ["dramatiq", "huey", "Celery"]),
-    ("at single enqueues", "distant", "enqueue", ["huey"], [APP]),
-    ("and pickups", "distant", "pickup_ms", [APP], ["huey"]),
+    ("at pickups", "distant", "pickup_ms", [APP], ["huey"]),
     ("uses more memory than huey", "everyday", "mib", [APP], ["huey"]),
     ("is faster than django-tasks-db", "everyday", "enqueue drain", [DJANGO], ["django-tasks-db"]),
     ("slower than dramatiq and huey", "distant", "drain busy", ["dramatiq", "huey"], [DJANGO]),
     ("mayu runs single tasks faster", "everyday", "drain", ["mayu"], [APP]),
-    ("Oban commits jobs faster", "transactions", "enqueue", ["Oban"], ["emq's outbox"]),
+    ("Oban starts committed jobs sooner", "transactions", "pickup_ms", ["emq's outbox"], ["Oban"]),
 ]  # fmt: skip
 
 
@@ -32,9 +31,9 @@ def test_the_readme_quotes_the_results():
     assert readme.outdated_lines(README, RESULTS) == []
 
 
-@pytest.mark.parametrize("edit", [("tasks/s | ", "tasks/s | 1"), ("pickup, ms | ", "pickup, ms | 1")])
-def test_a_changed_figure_is_noticed(edit):
-    assert readme.outdated_lines(README.replace(*edit), RESULTS)
+@pytest.mark.parametrize("label", ["capacity is about ", "answer takes ", "tasks/s | ", "pickup, ms | "])
+def test_a_changed_figure_is_noticed(label):
+    assert readme.outdated_lines(README.replace(label, f"{label}1"), RESULTS)
 
 
 @pytest.mark.parametrize(("words", "section", "measures", "higher", "lower"), COMPARISONS)
