@@ -44,6 +44,7 @@ def section(data: Raw) -> str:
         f"{plan['quiet_s']} s, with Telegram {latency_ms} ms away. Latency cannot fall below that round trip.\n"
         f"At the peak, {plan['peak_players']:,} players guess as fast as they are answered for {plan['peak_s']} s. "
         f"Both bots poll; with a webhook, ours answers {format_rate(data['webhook'][OURS]['rate'])} guesses/s.\n"
-        f"At {latency_ms} ms, Telegram delivers at most {_POLL_SIZE * 1000 / latency_ms:,.0f} updates/s; "
+        f"At {latency_ms} ms, Telegram delivers at most {_POLL_SIZE * 1000 / latency_ms:,.0f} updates/s, "
+        "and fewer to a bot that commits them first; "
         "see [Throughput limits](../docs/operating/scale.md#throughput-limits).",
     )

@@ -29,9 +29,11 @@ def load(data: Raw) -> str:
         f"The first rows of the {summary.LINK} are {options['seconds']} s of play in private chats, with a bot "
         f"process and a worker process.\nEvery Bot API request takes {options['latency-ms']} ms, "
         f"the bot's rate limits are on, and Telegram enforces its per-chat limits.\n{capacity.verdict(data)}",
-        "Where the median guess spends its time:",
+        "These are the medians of a guess's three stages. They add up to more than its latency, because Telegram's "
+        "confirmation arrives after the player has seen the result.",
         table(
-            ("", "Until admitted, ms", "Until scored, ms", "Until confirmed as sent, ms"), map(_stages, runs)
+            ("", "Sent to admitted, ms", "Admitted to scored, ms", "Scored to confirmed, ms"),
+            map(_stages, runs),
         ),
         "### Overload in chats",
         f"These runs of {data['overload'][0]['options']['seconds']} s measured the capacity. Updates wait at Telegram, "

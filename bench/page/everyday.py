@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bench.everyday.measuring import LIST_FLOOR, SCRIPT_FLOOR
 from bench.everyday.roster import APP, CONTENDERS, DJANGO, DJANGO_WITH_LOG, Contender
-from bench.page.markdown import blocks, format_rate, medians, table
+from bench.page.markdown import blocks, format_rate, medians, rate_deviation, table
 from bench.page.summary import Standing
 from bench.peers.installing import version
 from bench.records import Raw
@@ -42,19 +42,13 @@ def section(data: Raw) -> str:
     ]
     rows += [[name, "", "", *_cells(results[name])] for name in (SCRIPT_FLOOR, LIST_FLOOR)]
     columns = ("Enqueue, calls/s", "Drain, jobs/s", "Idle pickup, ms", "Worker, MiB")
-    deviation = max(
-        abs(run[measure] / results[name][measure] - 1)
-        for name, runs in data["runs"].items()
-        for run in runs
-        for measure in run.keys() & {"enqueue", "drain"}
-    )
     return blocks(
         TITLE,
         f"Blocking code enqueues one call at a time, with an argument of {data['payload_bytes']} bytes. "
         "The library's command-line worker runs a plain `def` task, which only counts its calls, in one process.\n"
         f"Each result is the median of {data['rounds']} runs with Python {data['python']} and {data['server']} "
         "on loopback TCP, without persistence. "
-        f"A single run's rate differed from its median by up to {deviation:.0%}.",
+        f"A single run's rate differed from its median by up to {rate_deviation(data['runs']):.0%}.",
         table(("", "Settings", "A killed worker's job", *columns), rows, labels=3),
         "- **Idle pickup** runs from the enqueue call until the task starts, with about 50 ms between jobs. "
         "dramatiq polls, and takes longer after a longer pause.\n"

@@ -27,6 +27,19 @@ def medians(runs: Raw) -> dict[str, dict[str, float]]:
     }
 
 
+def rate_deviation(runs: Raw) -> float:
+    """Return the largest relative difference between one run's rate and its contender's median."""
+    results = medians(runs)
+    return float(
+        max(
+            abs(run[measure] / results[name][measure] - 1)
+            for name, own_runs in runs.items()
+            for run in own_runs
+            for measure in run.keys() & {"enqueue", "drain", "busy"}
+        )
+    )
+
+
 def format_rate(rate: float) -> str:
     """Format a rate to three significant digits."""
     return f"{float(f'{rate:.3g}'):,.0f}"

@@ -52,10 +52,12 @@ def section(data: Raw) -> str:
         "### Overload in the Mini App",
         f"These runs of {data['overload'][0]['options']['seconds']} s measured the capacity. An overloaded bot sheds "
         f"load on purpose: a request that has waited {TIMEOUT_S:g} s gets status 503, and the client sends it again.\n"
-        "**Shed** counts the requests that still got 503 when the simulated player stopped retrying.",
+        "**Connected** counts the players who had a game when guessing began, **Shed** the requests that still got 503 "
+        "when the simulated player stopped retrying, and **Lost** the guesses without a result.",
         capacity.overload_table(
             data,
             {
+                "Connected": lambda run: run["report"]["miniapp"]["connected"],
                 "Re-sent": lambda run: run["report"]["miniapp"]["resends"],
                 "Shed": checks.shed_requests,
                 "Lost": lambda run: run["report"]["lost"],

@@ -35,12 +35,16 @@ def outdated_lines(readme: str, records: Mapping[str, Record]) -> list[str]:
 
 def _game(load: Raw, baseline: Raw) -> list[str]:
     overload, run = load["overload"][0], load["runs"][0]
-    ours, theirs = (baseline["polling"][name]["rate"] for name in (OURS, AIOGRAM))
+    peak, quiet_cpu = (
+        baseline[part][OURS][measure] / baseline[part][AIOGRAM][measure]
+        for part, measure in (("polling", "rate"), ("quiet", "cpu_ms_per_guess"))
+    )
     return [
         f"with production defaults, {run['database']} and a simulated Telegram {run['options']['latency-ms']} ms away, "
-        f"the bot's capacity is about {round(overload['report']['rate_in_window'], -1):,.0f} guesses a second.",
+        f"an overloaded bot answers about {round(overload['report']['rate_in_window'], -1):,.0f} guesses a second.",
         f"At half of that, the median answer takes {run['report']['latencies']['answer']['p50']:,.0f} ms. "
-        f"Its peak is {ours / theirs:.1f} times that of a minimal aiogram bot that stores nothing.",
+        f"Against an aiogram bot that stores nothing, it has {peak:.1f} times the peak rate, "
+        f"and uses {quiet_cpu:.1f} times the CPU when quiet.",
     ]
 
 

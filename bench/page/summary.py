@@ -82,7 +82,7 @@ def _headlines(headlines: Sequence[Headline]) -> str:
     return blocks(
         "The game runs with its production defaults. Its **capacity** is the rate of guesses that it answers when "
         f"offered more than it can handle.\nThe other columns come from the next run, at {CAPACITY_SHARE:.0%} of that "
-        "capacity.",
+        "capacity. Latency in chats includes the delay to Telegram; the Mini App's players are on loopback.",
         table(("", "Capacity/s", "Players", "Offered/s", "Answered/s", "p50, ms", "p99, ms"), rows),
     )
 

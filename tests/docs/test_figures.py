@@ -19,7 +19,7 @@ APP, DJANGO = "emq.App", "emq's Django backend"
 COMPARISONS = [
     ("faster than dramatiq, huey and Celery", "distant", "drain busy", [APP], ["dramatiq", "huey", "Celery"]),
     ("at pickups", "distant", "pickup_ms", [APP], ["huey"]),
-    ("uses more memory than huey", "everyday", "mib", [APP], ["huey"]),
+    ("in less memory", "everyday", "mib", [APP], ["mayu"]),
     ("is faster than django-tasks-db", "everyday", "enqueue drain", [DJANGO], ["django-tasks-db"]),
     ("slower than dramatiq and huey", "distant", "drain busy", ["dramatiq", "huey"], [DJANGO]),
     ("mayu runs single tasks faster", "everyday", "drain", ["mayu"], [APP]),
@@ -31,7 +31,7 @@ def test_the_readme_quotes_the_results():
     assert readme.outdated_lines(README, RESULTS) == []
 
 
-@pytest.mark.parametrize("label", ["capacity is about ", "answer takes ", "tasks/s | ", "pickup, ms | "])
+@pytest.mark.parametrize("label", ["answers about ", "answer takes ", "tasks/s | ", "pickup, ms | "])
 def test_a_changed_figure_is_noticed(label):
     assert readme.outdated_lines(README.replace(label, f"{label}1"), RESULTS)
 
@@ -43,3 +43,13 @@ def test_the_results_support_a_comparison(words, section, measures, higher, lowe
     assert words in README
     for measure in measures.split():
         assert min(results[name][measure] for name in higher) > max(results[name][measure] for name in lower)
+
+
+def test_the_runs_overlap_where_the_readme_reports_a_tie():
+    ours, theirs = (
+        [run["enqueue"] for run in RESULTS["distant"].data["runs"][name]] for name in (APP, "huey")
+    )
+
+    assert "ties at single enqueues" in README
+    assert min(ours) < max(theirs)
+    assert min(theirs) < max(ours)
