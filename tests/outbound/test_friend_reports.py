@@ -74,6 +74,7 @@ async def link(harness):
     await link.runner.close()
 
 
+@pytest.mark.timeout(900)  # the crowd takes 30 s on PostgreSQL, and ten times that on a saturated machine
 @pytest.mark.parametrize("crowd", [2, 10_000])
 @pytest.mark.parametrize("crash", ["sweep", "sender"])
 async def test_the_sender_gets_exactly_one_message_across_a_crash(harness, link, crowd, crash):
