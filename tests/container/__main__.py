@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import argparse
 import asyncio
 import os
 import shutil
@@ -31,6 +32,7 @@ def main() -> None:
     if os.getpid() == 1 and sys.argv[1:]:
         asyncio.run(run(Path(sys.argv[1])))
         return
+    argparse.ArgumentParser("python -m tests.container", description=__doc__).parse_args()
     if os.geteuid() or not all(map(shutil.which, ("buildah", "debootstrap", "ip"))):
         sys.exit("This needs root, Docker Compose, and Debian's packages buildah, debootstrap and iproute2.")
     with tempfile.TemporaryDirectory(prefix="containers-", dir="/var/tmp") as folder:  # several gigabytes
