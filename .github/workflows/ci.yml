@@ -51,7 +51,7 @@ jobs:
       image: node:20-bookworm
       # The deployment test creates namespaces and mounts, which needs privileges.
       options: --init --shm-size 2g --privileged
-    timeout-minutes: 90
+    timeout-minutes: 150
     env:
       # Every check runs nightly, for a release's tag, and on request.
       LEVEL: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag') && 'full' || '' }}
