@@ -8,14 +8,16 @@ from __future__ import annotations
 import asyncio
 import os
 import socket
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Sequence
 from contextlib import suppress
-from typing import Any, Self, TypeVar
+from functools import partial
+from typing import Any, Self, TypeVar, cast
 
 import psycopg
 from sqlalchemy import Engine
 
 from codemojex.store import postgres
+from codemojex.store.pipelining import DeferredStatement
 
 T = TypeVar("T")
 
@@ -33,6 +35,18 @@ async def connect(engine: Engine) -> psycopg.AsyncConnection[Any]:
 
 
 class _Connection(psycopg.AsyncConnection[Any]):
+    """A connection with deadlines, which is also a `pipelining.PipeliningConnection`."""
+
+    defers_statements = False
+
+    async def send_together(self, statements: Sequence[DeferredStatement]) -> None:
+        await _with_deadline(self, self._send_pipeline(statements))
+
+    async def _send_pipeline(self, statements: Sequence[DeferredStatement]) -> None:
+        async with self.pipeline():
+            for statement in statements:
+                await statement.send()
+
     async def commit(self) -> None:
         await _with_deadline(self, super().commit())
 
@@ -42,6 +56,9 @@ class _Connection(psycopg.AsyncConnection[Any]):
 
 class _Cursor(psycopg.AsyncCursor[Any]):
     async def execute(self, *args: Any, **kwargs: Any) -> Self:
+        if cast(_Connection, self.connection).defers_statements:
+            await DeferredStatement(partial(super().execute, *args, **kwargs))
+            return self
         return await _with_deadline(self.connection, super().execute(*args, **kwargs))
 
     async def executemany(self, *args: Any, **kwargs: Any) -> None:

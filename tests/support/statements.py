@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
+from unittest.mock import patch
 
 from sqlalchemy import Table as SqlTable
 from sqlalchemy import event, select
 
 from codemojex.store.engine import Store
+from codemojex.store.postgres_connection import _Connection
 
 
 @contextmanager
@@ -26,6 +28,29 @@ def sent_by(store: Store) -> Iterator[list[tuple[str, Any]]]:
         yield sent
     finally:
         event.remove(engine, "before_cursor_execute", record)
+
+
+@contextmanager
+def round_trips(store: Store) -> Iterator[list[int]]:
+    """Yield a list that collects the number of statements in each request to PostgreSQL, apart from COMMIT."""
+    send_together, sizes = _Connection.send_together, []
+
+    def record_single(
+        connection: Any, _cursor: object, _sql: str, _values: Any, _context: object, many: bool
+    ) -> None:
+        if many or not connection.connection.driver_connection.defers_statements:
+            sizes.append(1)
+
+    async def record_pipeline(connection: _Connection, statements: Any) -> None:
+        sizes.append(len(statements))
+        await send_together(connection, statements)
+
+    event.listen(store._engine, "before_cursor_execute", record_single)
+    try:
+        with patch.object(_Connection, "send_together", record_pipeline):
+            yield sizes
+    finally:
+        event.remove(store._engine, "before_cursor_execute", record_single)
 
 
 async def rows(store: Store, table: SqlTable, **where: Any) -> list[Any]:

@@ -17,7 +17,7 @@ from sqlalchemy import Connection, and_, bindparam, func, select, update
 from codemojex.game.calendar import GRACE_PERIOD, daily_closes_at, day_in_play, local_day
 from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
-from codemojex.game.refusals import DayOver
+from codemojex.game.refusals import DayOver, GameRunning
 from codemojex.game.secret import RandomSource
 from codemojex.play.daily import puzzles, streaks
 from codemojex.play.daily.puzzles import FinishedDaily, SharedDaily
@@ -72,7 +72,11 @@ def get_or_open(
     if games_.last_closed_game(tx, room) is not None:
         raise DayOver(day)
     options = GameOptions(level_of(day), Mode.PEGS, theme_of(day))
-    return games_.open_game(tx, room, opener, options, now, rng, nonce, Limits())
+    try:
+        return games_.open_game(tx, room, opener, options, now, rng, nonce, Limits())
+    except GameRunning:
+        # The room's lock keeps other transactions out, but not a request that is pipelined with this one.
+        return get_or_open(tx, at, tz, now, rng, nonce, opener)
 
 
 def level_of(day: str) -> Level:

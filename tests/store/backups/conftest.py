@@ -27,12 +27,3 @@ def patient(monkeypatch):
 def impatient(patient, monkeypatch):
     """Do not wait for other clients to disconnect."""
     monkeypatch.setattr(access, "DISCONNECT_TIMEOUT_S", 0)
-
-
-@pytest.fixture
-def pooled(postgres_url, short_folder) -> Iterator:
-    """Start PgBouncer in transaction mode, and yield a function that routes a database URL through it."""
-    if PGBOUNCER is None:
-        missing("PgBouncer")
-    with pooler(postgres_url, short_folder) as route:
-        yield route

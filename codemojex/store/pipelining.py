@@ -1,0 +1,118 @@
+"""Run independent pieces of work in one transaction, so that they share their round trips to PostgreSQL.
+
+Each call runs in its own greenlet, until it executes a statement. Once every call is waiting for a statement, all those
+statements are sent in one pipeline, and the calls continue with their results. Fifty calls with ten statements each
+therefore cost ten round trips instead of 500. Only one call runs at any moment, and the order is deterministic.
+"""
+
+from __future__ import annotations
+
+import types
+from collections.abc import Awaitable, Callable, Coroutine, Generator, Sequence
+from contextlib import suppress
+from contextvars import copy_context
+from dataclasses import dataclass
+from typing import Any, Protocol, TypeVar, cast
+
+from sqlalchemy import Connection
+from sqlalchemy.util.concurrency import await_, greenlet_spawn
+
+T = TypeVar("T")
+
+
+def run_pipelined(tx: Connection, calls: Sequence[Callable[[], T]]) -> list[T]:
+    """Run ``calls``, which all use ``tx``, and return their results in order. On SQLite they run one after another.
+
+    The calls take turns between statements, and row locks do not keep them apart, because they share a transaction.
+    A call must therefore not write anything that another call reads. It must not use a savepoint either.
+
+    If a call raises, the others are stopped at their next statement, and the first error propagates. The caller must
+    then roll back, because every call may have done part of its work.
+    """
+    if len(calls) < 2 or tx.dialect.name != "postgresql":
+        return [call() for call in calls]
+    connection = cast(PipeliningConnection, tx.connection.driver_connection)
+    if connection.defers_statements:  # this is one of the calls of an outer pipeline
+        return [call() for call in calls]
+    connection.defers_statements = True
+    try:
+        return await_(_run_all(connection, calls))
+    finally:
+        connection.defers_statements = False
+
+
+@dataclass(frozen=True, slots=True)
+class DeferredStatement:
+    """A statement that has not been sent yet. Awaiting it suspends the call until its cursor has the result."""
+
+    send: Callable[[], Awaitable[object]]
+
+    def __await__(self) -> Generator[DeferredStatement, None, None]:
+        yield self
+
+
+class PipeliningConnection(Protocol):
+    """What `run_pipelined` needs from the driver's connection.
+
+    Attributes:
+        defers_statements: while this is set, a cursor awaits a `DeferredStatement` instead of sending its statement.
+    """
+
+    defers_statements: bool
+
+    async def send_together(self, statements: Sequence[DeferredStatement]) -> None:
+        """Send the statements in order, and wait once for all their results."""
+
+
+class _Stopped(Exception):
+    """Raised inside a call when another call has failed."""
+
+
+class _Call:
+    """A call that is driven by hand. A task for each call would add a turn of the event loop to every round trip."""
+
+    def __init__(self, function: Callable[[], Any]) -> None:
+        self.statement: DeferredStatement | None = None
+        self.result: Any = None
+        self._coroutine: Coroutine[Any, None, Any] = greenlet_spawn(copy_context().run, function)
+
+    @types.coroutine
+    def advance(self, error: BaseException | None = None) -> Generator[Any, None, None]:
+        """Continue until the call defers its next statement, or returns. First raise ``error`` inside it, if given."""
+        self.statement = None
+        while True:
+            try:
+                awaited = self._coroutine.send(None) if error is None else self._coroutine.throw(error)
+            except StopIteration as end:
+                self.result = end.value
+                return
+            if isinstance(awaited, DeferredStatement):
+                self.statement = awaited
+                return
+            try:
+                error = yield awaited  # the call waits for something else, such as a thread, so this task does too
+            except BaseException as interruption:
+                error = interruption
+
+
+async def _run_all(connection: PipeliningConnection, functions: Sequence[Callable[[], T]]) -> list[T]:
+    calls: list[_Call] = []
+    try:
+        for function in functions:
+            calls.append(_Call(function))
+            await calls[-1].advance()
+        while waiting := [(call, call.statement) for call in calls if call.statement is not None]:
+            try:
+                await connection.send_together([statement for _, statement in waiting])
+            except BaseException as error:
+                # Raise the error inside one call, where SQLAlchemy translates it and discards a broken connection.
+                await waiting[0][0].advance(error)
+                raise
+            for call, _ in waiting:
+                await call.advance()
+    finally:
+        for call in calls:
+            while call.statement is not None:
+                with suppress(Exception):
+                    await call.advance(_Stopped())
+    return [call.result for call in calls]
