@@ -16,7 +16,7 @@ from pathlib import Path
 
 from bench.game import RunFailed
 from bench.peers.installing import Interpreter, install_environment
-from codemojex.game.keyboards import keyboard
+from codemojex.game.keyboards import Level, keyboard
 from codemojex.local.telegram import LocalTelegram
 from codemojex.swarm.players import LEVEL
 from tests.support.ports import free_ports
@@ -42,15 +42,15 @@ class Contender:
     audit: tuple[str, ...] = ()
 
 
-def contenders() -> tuple[Contender, Contender]:
-    """Return both bots. aiogram is installed for the same Python version that runs codemojex.
+def contenders(level: Level = LEVEL) -> tuple[Contender, Contender]:
+    """Return both bots. aiogram is installed for the same Python version that runs codemojex, and plays ``level``.
 
     Raises:
         NotInstalled: aiogram could not be installed.
     """
     codemojex = (sys.executable, "-m", "codemojex")
     python = install_environment(AIOGRAM, Interpreter(sys.executable, platform.python_version()))
-    rules = {"SYMBOLS": " ".join(keyboard(level=LEVEL).chars), "CODE_LENGTH": str(LEVEL.places)}
+    rules = {"SYMBOLS": " ".join(keyboard(level=level).chars), "CODE_LENGTH": str(level.places)}
     return (
         Contender(OURS, (*codemojex, "up"), audit=(*codemojex, "audit")),
         Contender(AIOGRAM, (python, str(Path(__file__).with_name("drivers") / "aiogram_bot.py")), rules),

@@ -10,6 +10,7 @@ from dataclasses import asdict, dataclass
 
 from bench.baseline.bots import AIOGRAM, Contender, contenders, running
 from bench.baseline.usage import Usage
+from bench.crowd.bounded import Silent
 from bench.game import LATENCY_MS, RunFailed
 from bench.peers.installing import version
 from bench.records import Raw
@@ -17,7 +18,7 @@ from codemojex.concurrency.runtime import reduced_gc
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.swarm.chat_run import ChatRun
 from codemojex.swarm.options import Shares, SwarmOptions
-from codemojex.swarm.report import Report, Snapshot
+from codemojex.swarm.report import Report
 from codemojex.swarm.setup import InProcessSetup
 
 _KEPT_REQUESTS = 10_000  # more than a quiet run makes
@@ -102,20 +103,12 @@ async def _system(
             yield telegram, pid
 
 
-class _Silent:
-    """A `Display` that shows nothing."""
-
-    def say(self, text: str) -> None: ...
-
-    def show(self, snapshot: Snapshot) -> None: ...
-
-
 class _MeteredRun(ChatRun):
     """Players type guesses in private chats. The bot's resource usage is read before and after they do."""
 
     def __init__(self, telegram: LocalTelegram, pid: int, rate: int, seconds: int, players: int) -> None:
         options = SwarmOptions(rate, seconds, players, shares=Shares(group=0, daily=0))
-        super().__init__(options, InProcessSetup(telegram), None, _Silent())
+        super().__init__(options, InProcessSetup(telegram), None, Silent())
         self._telegram = telegram
         self._pid = pid
 

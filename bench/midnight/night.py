@@ -113,13 +113,13 @@ async def run(url: str, plan: Plan, say: Callable[[str], None]) -> Outcome:
 @contextlib.contextmanager
 def _shifted_system(folder: Path, offset_s: float) -> Iterator[None]:
     """Make the load test start `bench.midnight.member`, and give its local Telegram the same clock."""
-    environment, telegram_options = system_module._environment, system_module._telegram_options
+    environment, telegram_options = system_module._environment, system_module.telegram_options
     variables = {member.FOLDER_VARIABLE: str(folder), member.OFFSET_VARIABLE: str(offset_s)}
     with patch.multiple(
         system_module,
         PROGRAM=member.__name__,
         _environment=lambda settings: environment(settings) | variables,
-        _telegram_options=lambda options: replace(
+        telegram_options=lambda options: replace(
             telegram_options(options), clock=lambda: time.time() + offset_s
         ),
     ):

@@ -19,7 +19,7 @@ from codemojex.monitoring.queries.backlog import has_pending_work
 from codemojex.process.connections import run_audit
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store
-from codemojex.store.schema import AnyRow, AnySelect, guesses, updates
+from codemojex.store.schema import AnyRow, AnySelect, games, guesses, updates
 from codemojex.swarm.crowd import Guess, GuessKey
 
 _PAGE_SIZE = 5_000
@@ -120,6 +120,12 @@ class Monitor:
             async for row in self._admitted_rows()
             if (guess := sent_guesses.get((row.player_id, row.game_id, row.symbols)))
         ]
+
+    async def secret(self, game_id: int) -> tuple[str, ...]:
+        """Return a game's code, so that a simulated player can win without solving it."""
+        query = select(games.c.secret).where(games.c.id == game_id)
+        [[symbols]] = await self._store.read(partial(_fetch_all, query=query))
+        return tuple(symbols)
 
     async def doubled(self) -> int:
         """Count the rows that repeat a player's earlier guess in the same game."""

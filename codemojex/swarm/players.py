@@ -28,6 +28,11 @@ _TYPING_DELAY_S = 4.0  # the simulated time between selecting a message and send
 _MAX_RECENT_CARDS = 8
 
 
+def daily_level() -> Level:
+    """Return the level of today's daily puzzle, assuming that DAILY_TZ is UTC."""
+    return level_of(local_day(datetime.now(UTC), "UTC"))
+
+
 @dataclass(slots=True, eq=False)
 class ChatPlayer:
     """A player, who sends the next guess only after the last one is answered.
@@ -81,9 +86,8 @@ class GameChat:
 
     @property
     def places(self) -> int:
-        """The length of a guess. For the daily puzzle, this assumes that DAILY_TZ is UTC."""
-        level = level_of(local_day(datetime.now(UTC), "UTC")) if self.kind is GameKind.DAILY else LEVEL
-        return level.places
+        """The length of a guess."""
+        return (daily_level() if self.kind is GameKind.DAILY else LEVEL).places
 
     @property
     def is_out_of_guesses(self) -> bool:

@@ -124,9 +124,7 @@ class Run(ABC, Generic[C]):
         """Send guesses until the time is up and the required tasks have ended, and return how long that took."""
         meter = None if self._system is None else TrafficMeter(self._system.telegram, 0.0)
         self._started_at = time.monotonic()
-        while (
-            now := time.monotonic() - self._started_at
-        ) < self._options.seconds or self._has_required_tasks():
+        while self._is_sending(now := time.monotonic() - self._started_at):
             pause_s = await self._offer(now)
             if meter is not None and now >= self._options.settle_s:
                 meter.settle(now)
@@ -138,6 +136,9 @@ class Run(ABC, Generic[C]):
         self._answered_in_window = self._crowd.answered
         self._traffic = None if meter is None else meter.stop(now)
         return now
+
+    def _is_sending(self, now: float) -> bool:
+        return now < self._options.seconds or self._has_required_tasks()
 
     def _sample_memory(self, second: float) -> None:
         if self._system is not None and (mib := self._system.memory_mib()):

@@ -201,7 +201,7 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
     """
     async with contextlib.AsyncExitStack() as stack:
         home = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="cmx-swarm-")))
-        telegram = LocalTelegram(options=_telegram_options(options))
+        telegram = LocalTelegram(options=telegram_options(options))
         await stack.enter_async_context(telegram)
         pids = {"swarm and Telegram": os.getpid()}
         settings = _settings(options, home, telegram)
@@ -252,7 +252,8 @@ def _python(options: SwarmOptions) -> str:
     return str(Path(other_python).absolute()) if other_python else sys.executable
 
 
-def _telegram_options(options: SwarmOptions) -> Options:
+def telegram_options(options: SwarmOptions) -> Options:
+    """Return the options of the local Telegram for a load test."""
     return Options(
         privacy=options.privacy,
         budgets=options.limited,

@@ -31,10 +31,14 @@ class TapScheduler:
         """Let the next player tap. Always returns True: a player who has to wait skips the turn."""
         if not self._turns:
             self._turns.extend(self._crowd.all_players())
-        player = self._turns.popleft()
+        await self.tap_as(self._turns.popleft())
+        return True
+
+    async def tap_as(self, player: ChatPlayer) -> None:
+        """Press a player's next button, unless they have to wait."""
         buttons = player.chat.buttons
         if buttons is None or not player.is_free:
-            return True
+            return
         if not player.draft_symbols:
             player.draft_symbols, player.tapped_count = self._crowd.choose(player, buttons), 0
         if player.tapped_count < len(player.draft_symbols):
@@ -46,7 +50,6 @@ class TapScheduler:
         self.taps += 1
         self._pending_tap_times[player.player_id].append(time.time())
         await self._setup.press(player.player_id, player.chat.card, data)
-        return True
 
     def _on_event(self, event: Event) -> None:
         if event.kind is EventKind.ANSWER and event.to is not None and self._pending_tap_times[event.to]:

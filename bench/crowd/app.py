@@ -1,0 +1,74 @@
+"""People who follow the daily's link to the Mini App."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections import Counter
+
+import aiohttp
+
+from bench.crowd.page import Page
+from bench.crowd.visitors import Visit, Visitors
+from codemojex.local.miniapp_client import ApiError, MiniAppClient
+from codemojex.local.telegram.init_data import sign
+from codemojex.swarm.crowd import GameKind, GuessKey
+from codemojex.swarm.options import SwarmOptions
+from codemojex.swarm.system import System
+
+GUESSES = 6
+
+_ENDING_S = 2.0  # the page's pause before the ending screen, and the tap on Share
+
+
+class AppVisitors(Visitors):
+    """A rush in the Mini App.
+
+    Attributes:
+        requests: the requests that the pages have sent, by kind.
+        unconfirmed: the guesses for which the server has sent no receipt.
+    """
+
+    def __init__(
+        self, system: System, options: SwarmOptions, think_s: float, http: aiohttp.ClientSession
+    ) -> None:
+        super().__init__(system, options, think_s)
+        self.requests: Counter[str] = Counter()
+        self.unconfirmed: set[GuessKey] = set()
+        self._http, self._url = http, system.miniapp_url()
+
+    async def _visit(self, visit: Visit) -> None:
+        telegram = self._system.telegram
+        user = telegram.person("Player", language_code="en").user
+        init_data = sign(telegram.token, user.raw(), auth_date=time.time(), start_param="daily")
+        page = Page(MiniAppClient(self._http, self._url, init_data), self._tasks.create_task, self.requests)
+        try:
+            async with self._patience():
+                await page.launch()
+            self._got_board(visit)
+            if not visit.only_looks:
+                await self._play(page, user.id)
+                visit.finished = True
+        except ApiError as error:
+            self.failures[f"{error.status} {error.reason}"] += 1
+        finally:
+            visit.refused = page.refused
+            page.close()
+
+    async def _play(self, page: Page, player_id: int) -> None:
+        game_id = page.game["id"]
+        for number, symbols in enumerate(await self._plan(game_id, page.game["keys"], GUESSES), 1):
+            await self._thinking()
+            guess = self._record_guess(player_id, game_id, symbols, GameKind.DAILY)
+            self.unconfirmed.add(key := (player_id, game_id, guess.symbols))
+            async with self._patience():
+                await page.submit(symbols)
+                self.unconfirmed.remove(key)
+                page.read_if_late(number)
+                await page.until(scored=number)
+            self._record_result(guess)
+        async with self._patience():
+            await page.until(ended=True)
+        await asyncio.sleep(_ENDING_S)
+        async with self._patience():
+            await page.share()

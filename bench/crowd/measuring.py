@@ -1,0 +1,155 @@
+"""The parts of the crowd benchmark, and the order of their runs."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field
+
+from bench.baseline.bots import AIOGRAM
+from bench.crowd import search
+from bench.crowd.rush import Rush, Until
+from bench.crowd.steady import DAILY, PRIVATE, Steady
+from bench.crowd.subjects import CURRENT, FAR, Subject
+from bench.crowd.visitors import THINK_S
+from bench.databases import SQLITE
+from bench.records import Raw
+from codemojex.concurrency import runtime
+from codemojex.swarm.options import Shares
+
+PARTS = ("tappers", "capacity", "chat", "app", "overload", "typed", "quiet", "quiet-taps")
+OVERLOAD_FACTOR = 2.5
+
+_AIOGRAM_PARTS = ("capacity", "quiet-taps")
+_SQLITE_PARTS = ("quiet", "quiet-taps")
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    """The size of each run.
+
+    Attributes:
+        steady: the parts whose players already have their boards.
+        rounds: the runs of each of those parts, and of the overload.
+        first_rates: the arrival rate at which each search starts on SQLite. On PostgreSQL, it starts a third lower.
+        search_runs: the runs after which a search stops, if it has found both bounds.
+    """
+
+    steady: dict[str, Steady] = field(
+        default_factory=lambda: {
+            "tappers": Steady(200, 20, Shares(), grace_s=10),
+            "capacity": Steady(900, 12, DAILY, warm_up_s=9),
+            "typed": Steady(700, 10, PRIVATE, rate=700),
+            "quiet": Steady(30, 8, PRIVATE, rate=5, grace_s=5),
+            "quiet-taps": Steady(30, 8, DAILY, grace_s=5),
+        }
+    )
+    rounds: int = 1
+    rush_s: float = 20
+    think_s: float = THINK_S
+    first_rates: dict[str, int] = field(default_factory=lambda: {"chat": 45, "app": 150})
+    search_runs: int = 3
+
+
+SMOKE = Plan(
+    steady={
+        "tappers": Steady(10, 8, Shares(), grace_s=10),
+        "capacity": Steady(20, 6, DAILY, warm_up_s=1),
+        "typed": Steady(30, 2, PRIVATE, rate=20),
+        "quiet": Steady(10, 2, PRIVATE, rate=5, grace_s=5),
+        "quiet-taps": Steady(5, 8, DAILY, grace_s=5),
+    },
+    rush_s=2,
+    think_s=0.5,
+    first_rates={"chat": 3, "app": 3},
+    search_runs=-2,
+)
+
+
+def subjects(part: str, versions: Sequence[str], databases: Sequence[str]) -> list[Subject]:
+    """Return those of these versions and databases that a part measures, with the versions alternating."""
+    if part in _SQLITE_PARTS and SQLITE in databases:
+        databases = [SQLITE]
+    found = [
+        Subject(version, database) for database in databases for version in versions if version != AIOGRAM
+    ]
+    return [*found, Subject(AIOGRAM, "")] if AIOGRAM in versions and part in _AIOGRAM_PARTS else found
+
+
+def runs_of(results: Raw, part: str, subject: Subject) -> list[Raw]:
+    """Return the list in ``results`` that holds a subject's runs in one part. It is added if it is missing."""
+    runs: list[Raw] = (
+        results.setdefault(part, {}).setdefault(subject.version, {}).setdefault(subject.database, [])
+    )
+    return runs
+
+
+def next_run(plan: Plan, results: Raw, part: str, subject: Subject) -> Rush | Steady | None:
+    """Return a subject's next run in one part, or None if it needs no more."""
+    runs = runs_of(results, part, subject)
+    if part in plan.first_rates:
+        first_rate = plan.first_rates[part] if subject.database == SQLITE else plan.first_rates[part] * 2 // 3
+        rate = search.next_rate(runs, first_rate, plan.search_runs)
+        return None if rate is None else Rush(part == "app", rate, plan.rush_s, Until.DECIDED, plan.think_s)
+    if len(runs) >= plan.rounds:
+        return None
+    if part in plan.steady:
+        return plan.steady[part]
+    held, _ = search.bounds(runs_of(results, "app", subject))
+    if held is None:
+        return None
+    return Rush(True, OVERLOAD_FACTOR * held["rate"], held["seconds"], Until.RECOVERED, plan.think_s)
+
+
+def measure(
+    plan: Plan,
+    results: Raw,
+    parts: Sequence[str] = PARTS,
+    versions: Sequence[str] = (CURRENT, AIOGRAM),
+    databases: Sequence[str] = (SQLITE, FAR),
+    on_run: Callable[[], None] = lambda: None,
+) -> Raw:
+    """Add the runs that ``results`` lacks, and return it. In each part, the subjects take turns."""
+    for part in parts:
+        waiting = subjects(part, versions, databases)
+        while waiting:
+            for subject in list(waiting):
+                if (run := next_run(plan, results, part, subject)) is None:
+                    waiting.remove(subject)
+                else:
+                    runs_of(results, part, subject).append(measure_once(part, run, subject))
+                    on_run()
+            waiting.reverse()
+    return results
+
+
+def measure_once(part: str, run: Rush | Steady, subject: Subject) -> Raw:
+    """Make one run, print its result, and return it."""
+    rate = f", {run.rate:g} a second" if isinstance(run, Rush) else ""
+    print(f"{part}: {subject.version}, {subject.database or 'in memory'}{rate}", flush=True)
+    started_at = time.monotonic()
+    result = runtime.run(lambda: run.measure(subject)) | {"took_s": round(time.monotonic() - started_at)}
+    print(
+        " ",
+        ", ".join(f"{name} {value}" for name, value in result.items() if value not in (None, {})),
+        flush=True,
+    )
+    return result
+
+
+def failures(results: Raw) -> Iterator[str]:
+    """Yield the checks that failed in any run. Falling behind is a result, not a failure."""
+    for part, by_version in results.items():
+        for version, by_database in by_version.items():
+            for database, runs in by_database.items():
+                for problem in (problem for run in runs for problem in problems(run)):
+                    yield f"{part}, {version}, {database}: {problem}"
+
+
+def problems(run: Raw) -> list[str]:
+    """Return the checks that one run failed."""
+    return [
+        *([f"{run['lost']:,} guesses were lost"] if run["lost"] else []),
+        *(f"the audit check {name} failed" for name in run["violations"]),
+        *(f"{count:,} requests failed with {cause}" for cause, count in run.get("failures", {}).items()),
+    ]
