@@ -15,6 +15,7 @@ _NOT_RECORDED = {
     *("job:<id>:lock", "lock", "stalled", "told"),  # written by EchoMQ, or kept only for jobs that it ended
     *("metrics:dropped", "flow:poison"),  # only after the data was damaged
     "events",  # a channel
+    "journal:probe",  # named by a write that never creates it
     "codemojex.owner",  # in the game's queues; see recorders/history.py
     "outbox:<queue>",  # a wake token, which no later release needs
     "emq:receipts:{q}:audit",  # a lock that lasts ten seconds

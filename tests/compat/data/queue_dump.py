@@ -17,9 +17,11 @@ import redis
 _FIRST_TIMESTAMP_MS = 10**12
 # The same inside a value, such as the expiry of a rate limit's bucket.
 _TIMESTAMP_MS = re.compile(r"\b\d{13}\b")
-_HOUR_MS = 3_600_000
+_MINUTE_MS, _HOUR_MS = 60_000, 3_600_000
 # Hours since 1970, which end the name of a journal's key and begin the value of a receipt.
 _JOURNAL_HOUR, _RECEIPT_HOUR = re.compile(r"(?<=:journal:runs:)\d+$"), re.compile(r"^\d+")
+# Minutes since 1970, which end the name of a key with job counts and begin a sample of the backlog.
+_JOURNAL_MINUTE, _SAMPLE_MINUTE = re.compile(r"(?<=:journal:jobs:)\d+$"), re.compile(r"^\d+")
 _HEARTBEAT_HOST = re.compile(r'(?<="host":")[^"]*')
 # Latin-1 maps every byte to one character, so binary payloads survive JSON.
 _ENCODING = "latin-1"
@@ -43,8 +45,11 @@ def load(file: Path, url: str, *, age: timedelta) -> None:
     with _connect(url) as client:
         shift_ms = _now_ms(client) - age_ms - dumped["at_ms"]
         hours = (dumped["at_ms"] + shift_ms) // _HOUR_MS - dumped["at_ms"] // _HOUR_MS
+        minutes = (dumped["at_ms"] + shift_ms) // _MINUTE_MS - dumped["at_ms"] // _MINUTE_MS
         for name, entry in dumped["keys"].items():
-            key, value = _add(hours, _JOURNAL_HOUR, name), entry["value"]
+            key, value = _add(minutes, _JOURNAL_MINUTE, _add(hours, _JOURNAL_HOUR, name)), entry["value"]
+            if key.endswith("}:journal:backlog"):
+                value = [_add(minutes, _SAMPLE_MINUTE, sample) for sample in value]
             if re.fullmatch(r"emq:receipts:{.*}", key):
                 value = {receipt: _add(hours, _RECEIPT_HOUR, text) for receipt, text in value.items()}
             _write(client, _raw(key), entry["type"], value, shift_ms)

@@ -12,6 +12,7 @@ import redis
 import emq
 from emq.errors import Cancelled, WrongState
 from emq.monitoring import journal
+from emq.monitoring.facts import gather_facts
 from emq.queue.repeat_copies import RepeatCopies
 from tests.compat.data import queue_dump
 from tests.compat.data.recorders.jobs import (
@@ -420,3 +421,25 @@ async def test_repeat_without_overlap_waits_for_its_unfinished_run(conn, release
     await queue.complete(IDS[release]["journal"]["running"], 1)
 
     assert await queue.repeats.run("task:report") is not None
+
+
+@releases_with("skipped_repeats")
+async def test_repeat_names_the_job_that_made_it_skip_an_occurrence(conn, release):
+    facts = await gather_facts(conn.queue("skipped_repeats"))
+
+    assert facts.schedules["sync"].blocker == IDS[release]["skipped_repeats"]["running"]
+
+
+@for_releases(lambda release: b":journal:streaks" in (data_of(release) / "emq/queue.json").read_bytes())
+async def test_health_checks_read_the_recorded_streaks_and_samples(release, empty_server_url):
+    queue_dump.load(data_of(release) / "emq/queue.json", empty_server_url, age=timedelta(minutes=2))
+    async with emq.connect(empty_server_url) as conn:
+        failing = await gather_facts(conn.queue("journal"))
+        waiting = await gather_facts(conn.queue("unknown_tasks"))
+
+    assert (failing.streaks["tidy"].jobs, failing.streaks["tidy"].runs) == (1, 1)
+    assert sum(minute.dead for minute in failing.recent["tidy"]) == 1
+    assert list(waiting.unknown) == ["scan"]
+    [(age_minutes, sample)] = waiting.samples.items()
+    assert 2 <= age_minutes < 10
+    assert sample.due == 1

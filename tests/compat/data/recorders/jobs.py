@@ -343,6 +343,17 @@ async def failure_origins(conn: emq.Connector, ids: Ids) -> None:
     await other.retry(child.id, child.token, max_attempts=1, error="out of paper")
 
 
+async def skipped_repeats(conn: emq.Connector, ids: Ids) -> None:
+    """A repeat that must not overlap has skipped an occurrence, because its first job is still running."""
+    queue = conn.queue("skipped_repeats")
+    await queue.repeats.every("sync", 1, "sync", overlap=False)
+    for _ in ("enqueued", "skipped"):
+        while not await queue.repeats.fire():
+            await asyncio.sleep(0.01)
+    [running] = await queue.claim_batch(2, lease_ms=DAY_MS)
+    ids["running"] = running.id
+
+
 async def journal(conn: emq.Connector, ids: Ids) -> None:
     """One schedule's run has died, and another's must not overlap. Its worker keeps running, so this scene is last."""
     app, queue = emq.App(conn.url), conn.queue("journal")
@@ -381,6 +392,7 @@ async def main(redis_url: str, report_file: str) -> None:
         lingering,
         declarations,
         failure_origins,
+        skipped_repeats,
         journal,
     ]
     report: dict[str, Ids] = defaultdict(Ids)
