@@ -109,7 +109,7 @@ if TYPE_CHECKING:
     from .queue.repair import Orphan
     from .queue.views import Ages, DeadLetter, Failure, State, Throughput
 
-__version__ = "0.7.0"  # the Codemojex game reports this version too
+__version__ = "0.8.0"  # the Codemojex game reports this version too
 
 __path__.append(os.path.join(__path__[0], "compat", "modules"))  # keeps earlier releases' imports working
 

@@ -107,22 +107,7 @@ CONFLICTS = [
 
 # The lines of the previous release's game flows that may fail, as {reason: {file: [line]}}. List a line only
 # if it checks wording, the absence of a new button, an internal name, or a result that the changelog corrects.
-OUTDATED_LINES = {
-    "fe328bc": {
-        "A week's table counts every crown.": {
-            "test_contest.py": [147, 150, 153],
-            "test_contest_members.py": [133, 136],
-        },
-        "A new post's app link lists its player.": {"test_contest.py": [262, 263]},
-        "Wording: the chart in /stats, and what the global leaderboard counts.": {
-            "test_ratings.py": [190, 196, 230]
-        },
-        "Wording: the daily's heading breaks between its parts.": {
-            "test_daily.py": [63],
-            "test_tomorrow.py": [105],
-        },
-    }
-}
+OUTDATED_LINES = {"d5ff041": {}}
 
 
 def reason_for(release, test):

@@ -26,11 +26,13 @@ def sleep(seconds: float = 0) -> None:
     time.sleep(seconds)
 """
 
-# Each queue's release, its worker's flags, and the seconds that its jobs take. 0.5.0 writes no heartbeats.
+# Each queue's release, its worker's flags, and the seconds that its jobs take. 0.5.0 writes no heartbeats,
+# and those of 0.6.0 lack the evidence for the health checks.
 FLEET = {
     "old-idle": (releases.VERSION_0_5, [], [0]),
     "old-busy": (releases.VERSION_0_5, [], [0.1] * 2_000),
     "old-long": (releases.VERSION_0_5, [], [3_600] * 2),
+    "no-health": (releases.VERSION_0_6, [], [3_600] * 2),
     "previous": (releases.OLD, [], [3_600] * 2),
     "polling": (releases.NEW, ["--poll", "30"], [0]),
     "long": (releases.NEW, [], [3_600] * 2),
@@ -39,8 +41,8 @@ FLEET = {
 
 
 async def test_only_the_killed_worker_of_a_mixed_fleet_is_reported(tmp_path, emq_server):
-    releases.require(releases.VERSION_0_5)
-    releases.require(releases.OLD)
+    for release in (releases.VERSION_0_5, releases.VERSION_0_6, releases.OLD):
+        releases.require(release)
     (tmp_path / "jobs.py").write_text(TASKS)
     async with emq.connect(emq_server) as conn, contextlib.AsyncExitStack() as stack:
         queues, workers = {name: conn.queue(name) for name in FLEET}, {}
