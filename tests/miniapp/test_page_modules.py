@@ -279,6 +279,79 @@ async def test_a_stream_that_falls_silent_is_replaced(page: Page, run: Run) -> N
     assert await page.evaluate(aborted) == [True, False]
 
 
+async def stop_time(page: Page) -> None:
+    await page.clock.install(time=0)
+    await page.clock.pause_at(3_600)
+
+
+async def test_refused_newcomers_do_not_return_together(page: Page, run: Run) -> None:
+    await stop_time(page)
+    script = """async (m) => {
+        const { ApiError } = await import("/net/api.js");
+        const refusal = new ApiError({ reason: "server_full" }, 503, 5000);
+        const startedAt = Date.now();
+        window.waits = [];
+        for (let page = 0; page < 200; page++) {
+            let attempts = 0;
+            m.retry(async () => attempts++ ? waits.push(Date.now() - startedAt) : Promise.reject(refusal));
+        }
+    }"""
+    await run("net/retry.js", script)
+    await page.clock.run_for(10_000)
+    waits_ms = await page.evaluate("waits")
+    assert len(waits_ms) == 200
+    assert {wait_ms // 1_000 for wait_ms in waits_ms} - {10} == {5, 6, 7, 8, 9}
+
+
+# Replaces the server with one that answers only when the test calls `answer`, and lists the requests in `sent`.
+_HELD_SERVER = """() => {
+    window.sent = [];
+    window.fetch = (path) => new Promise((resolve) => {
+        sent.push(path);
+        window.answer = (body = {}) => resolve(Response.json(body));
+    });
+}"""
+
+
+async def answer_after(page: Page, run: Run, path: str, response_ms: int) -> None:
+    await run("net/api.js", "(m, path) => { window.response = m.request('GET', path) }", path)
+    await page.clock.run_for(response_ms)
+    await page.evaluate("async () => { answer(); await response; sent.length = 0 }")
+
+
+@pytest.mark.parametrize(
+    ("path", "response_ms", "idle_ms", "probe_ms"),
+    [
+        pytest.param("api/session", 100, 0, 600, id="fast"),
+        pytest.param("api/session", 1_000, 0, 4_000, id="slow"),
+        pytest.param("api/session", 9_000, 0, 8_000, id="before the stream times out"),
+        pytest.param("api/session", 1_000, 31_000, 600, id="slow long ago"),
+        pytest.param("api/games/1/review", 3_000, 0, 600, id="held on purpose"),
+    ],
+)
+async def test_a_slow_server_is_probed_later(page: Page, run: Run, path, response_ms, idle_ms, probe_ms):
+    await stop_time(page)
+    await page.evaluate(_HELD_SERVER)
+    await answer_after(page, run, path, response_ms)
+    await page.clock.run_for(idle_ms)
+    await run("net/stream.js", "(m) => { m.openStream('api/events', { onEvent() {}, onError() {} }) }")
+    await page.clock.run_for(probe_ms - 10)
+    assert await page.evaluate("sent") == ["api/events"]
+    await page.clock.run_for(20)
+    assert await page.evaluate("sent") == ["api/events", "api/events?after="]
+
+
+@pytest.mark.parametrize(
+    ("response_ms", "expected_ms"),
+    [(100, [3_000, 6_000, 12_000, 15_000]), (2_000, [8_000, 8_000, 12_000, 15_000])],
+)
+async def test_a_late_result_is_read_less_and_less_often(page: Page, run: Run, response_ms, expected_ms):
+    await stop_time(page)
+    await page.evaluate(_HELD_SERVER)
+    await answer_after(page, run, "api/session", response_ms)
+    assert await run("net/load.js", "(m) => [1, 2, 3, 4].map(m.resultWaitMs)") == expected_ms
+
+
 async def test_messages_use_the_plural_forms_of_their_language(run: Run) -> None:
     script = "(m, all) => (m.setStrings(all), [0, 1, 2, 11, 21].map((n) => m.t('guesses-left', { n })))"
     assert await run("i18n.js", script, export_strings("ru")) == [

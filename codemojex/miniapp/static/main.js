@@ -5,6 +5,7 @@ import { launch } from "./actions/launch.js";
 import { askBeforePromising } from "./actions/messages.js";
 import { canGoBack, goBack } from "./actions/navigation.js";
 import { connect, refreshSession, trackOutage } from "./actions/sync.js";
+import { isServerSlow } from "./net/load.js";
 import { followAppearance } from "./platform/appearance.js";
 import { onResume } from "./platform/lifecycle.js";
 import { onBack, showBack } from "./platform/telegram.js";
@@ -37,7 +38,7 @@ onResume(() => {
   refresh();
 });
 window.addEventListener("focus", () => running() && refresh());
-setInterval(() => running() && state.screen !== "board" && refresh(), IDLE_REFRESH_MS);
+setInterval(() => running() && state.screen !== "board" && !isServerSlow() && refresh(), IDLE_REFRESH_MS);
 
 // Render every second while a countdown is visible.
 const hasCountdown = () => state.game && (timer(state.game) || state.game.ending?.daily);

@@ -6,7 +6,7 @@
 
 /** @typedef {"friends" | "manage-friends" | "remove-friend" | "replace-link"} FriendsSheet */
 /** @typedef {FriendsSheet | "games" | "levels" | "menu" | "help" | "stats" | "settings" | "rivals" | "hint" | "give-up" | "replace" | "leave" | "start-chat"} Sheet */
-/** @typedef {"outside" | "expired" | "banned" | "maintenance" | "not-member" | "unrecognized" | "link" | "gone" | "forgotten" | "offline" | "unreachable" | "down" | "broken" | "wait"} ProblemKind */
+/** @typedef {"outside" | "expired" | "banned" | "maintenance" | "not-member" | "unrecognized" | "link" | "gone" | "forgotten" | "offline" | "unreachable" | "down" | "broken" | "wait" | "busy"} ProblemKind */
 /** @typedef {{ level?: string, mode?: string, theme?: string }} GameOptions */
 
 const initial = {

@@ -44,6 +44,7 @@ export function isMaintenance(error) {
  */
 export function outageKind(error) {
   if (error.limited) return "wait";
+  if (error.full) return "busy";
   if (isMaintenance(error)) return "maintenance";
   if (error.reason === "membership_unknown") return "unrecognized";
   if (error.status) return "down";

@@ -4,6 +4,7 @@ import { t } from "../i18n.js";
 import { completed, draftFrom, emptyDraft } from "../logic/draft.js";
 import { findGuess, ownGuesses, scored } from "../logic/snapshots.js";
 import { request } from "../net/api.js";
+import { resultWaitMs } from "../net/load.js";
 import { backOff, isLongLimit, retry } from "../net/retry.js";
 import { load, save } from "../platform/storage.js";
 import { haptic } from "../platform/telegram.js";
@@ -18,7 +19,6 @@ import { receive } from "./sync.js";
 /** @import { Game } from "../types.js" */
 
 const DOUBLE_TAP_MS = 600;
-const STREAM_TIMEOUT_MS = 3000;
 
 let submittedAt = Number.NEGATIVE_INFINITY;
 
@@ -102,7 +102,7 @@ async function awaitResult(guess) {
     !state.game.ending &&
     !findGuess(scored(state.game), guess.symbols);
   for (let attempt = 1; waiting(); attempt++) {
-    await backOff(attempt, STREAM_TIMEOUT_MS);
+    await backOff(attempt, resultWaitMs(attempt));
     if (waiting())
       await request("GET", `api/games/${guess.gameId}`).then(
         ({ game }) => receive(game),

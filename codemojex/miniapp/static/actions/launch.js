@@ -160,7 +160,7 @@ export async function applyLanguage(language) {
  */
 function showOutage(error, failures) {
   const kind = outageKind(error);
-  const hasKnownCause = kind === "maintenance" || kind === "unrecognized" || isLongLimit(error);
+  const hasKnownCause = ["busy", "maintenance", "unrecognized"].includes(kind) || isLongLimit(error);
   if (hasKnownCause || failures > 1) update({ problem: { kind, detail: error.message } });
   return true;
 }

@@ -1,6 +1,7 @@
 /** Requests to the game's HTTP API. */
 
 import { initData } from "../platform/telegram.js";
+import { recordResponseTime } from "./load.js";
 
 const TIMEOUT_MS = 10_000;
 
@@ -20,6 +21,8 @@ export class ApiError extends Error {
     this.retryAfterMs = retryAfterMs;
     /** Whether the request was rate limited. */
     this.limited = status === 429;
+    /** Whether the server has no room for this player yet. */
+    this.full = reason === "server_full";
     /** Whether the request should be sent again. A proxy's own 403 or 404 says nothing about the game. */
     this.transient = reason === "unreachable" || [0, 408, 429].includes(status) || status >= 500;
   }
@@ -60,6 +63,7 @@ export async function request(method, path, body, headers = {}) {
   const timeout = early?.controller ?? new AbortController();
   const timer = setTimeout(() => timeout.abort(), TIMEOUT_MS);
   const authenticated = path.startsWith("api/");
+  const startedAt = Date.now();
 
   async function send() {
     const response = await fetch(path, {
@@ -86,5 +90,6 @@ export async function request(method, path, body, headers = {}) {
     throw error instanceof ApiError ? error : new ApiError();
   } finally {
     clearTimeout(timer);
+    if (authenticated) recordResponseTime(path, Date.now() - startedAt);
   }
 }

@@ -37,6 +37,13 @@ export function backOff(failures, atLeastMs = 0) {
 }
 
 /**
+ * Return how long to wait at least after an error. A full server gives a whole crowd the same `Retry-After`, so each
+ * page adds a random share to it. Otherwise they would all return together.
+ * @param {ApiError} error
+ */
+export const minimumWaitMs = (error) => error.retryAfterMs * (error.full ? 1 + Math.random() : 1);
+
+/**
  * Call `send` until it succeeds or fails with a permanent error.
  * @template T
  * @param {() => Promise<T>} send
@@ -49,7 +56,7 @@ export async function retry(send, shouldRetry = () => true) {
       return await send();
     } catch (error) {
       if (!(error instanceof ApiError && error.transient && shouldRetry(error, failures))) throw error;
-      await backOff(failures, error.retryAfterMs);
+      await backOff(failures, minimumWaitMs(error));
     }
   }
 }

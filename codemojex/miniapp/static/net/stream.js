@@ -6,12 +6,12 @@
 
 import { parseEvents } from "../logic/events.js";
 import { ApiError, commonHeaders, errorFrom } from "./api.js";
-import { backOff } from "./retry.js";
+import { probeWaitMs } from "./load.js";
+import { backOff, minimumWaitMs } from "./retry.js";
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const STALL_TIMEOUT_MS = 35_000; // the server sends a ping every 15 seconds, and answers a long poll within 25
 const STABLE_AFTER_MS = 5000;
-const PROBE_AFTER_MS = 600;
 const POLL_GAP_MS = 400; // at most half of a player's rate limit, however busy the game is
 
 /** Whether a long poll has overtaken a stream. The proxy is the same for every game, so this is never reset. */
@@ -43,7 +43,7 @@ export function openStream(path, { onEvent, onError }) {
       onError(error);
       if (!error.transient) return;
       failures = Date.now() - startedAt > STABLE_AFTER_MS ? 1 : failures + 1;
-      await backOff(failures, error.retryAfterMs);
+      await backOff(failures, minimumWaitMs(error));
     }
   }
 
@@ -67,7 +67,7 @@ async function stream(path, signal, onEvent) {
     if (await read(pollPath(path, ""), probe, CONNECT_TIMEOUT_MS, () => {})) return;
     buffered = true;
     connection.abort();
-  }, PROBE_AFTER_MS);
+  }, probeWaitMs());
 
   function cancelProbe() {
     clearTimeout(timer);

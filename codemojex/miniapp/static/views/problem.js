@@ -30,6 +30,7 @@ export function problem({ kind, detail = "" }) {
     down: ["🔌", t("down-title"), t("down-text"), tryAgain, playInChat],
     broken: ["🧩", t("broken-title"), t("broken-text"), tryAgain, playInChat],
     wait: ["⏳", t("wait-title"), t("wait-text"), tryAgain, playInChat],
+    busy: ["👥", t("busy-title"), t("busy-text"), tryAgain, playInChat],
   };
   const [symbol, title, text, ...actions] = screens[kind];
   const isAboutMembership = kind === "not-member" || kind === "unrecognized";
