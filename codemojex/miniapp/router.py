@@ -21,6 +21,7 @@ class Route:
         takes_body: the handler reads a body. Other routes accept only an empty one, or ``{}``.
         streams: the response is an event stream, so the handler is cancelled when its client disconnects. Handlers
             of other routes run to completion even after a disconnect.
+        is_entrance: a page needs this route before any other, so a full server refuses newcomers here; see `Door`.
     """
 
     method: str
@@ -28,6 +29,7 @@ class Route:
     handler: Callable[[Call], Awaitable[web.StreamResponse]]
     takes_body: bool = False
     streams: bool = False
+    is_entrance: bool = False
 
     @property
     def name(self) -> str:

@@ -10,6 +10,7 @@ from email.utils import formatdate
 import structlog
 from aiohttp import web
 
+from codemojex.concurrency.loop_delay import LoopDelay
 from codemojex.concurrency.outages import OutageLog
 from codemojex.config.locales import DEFAULT, LANGUAGES
 from codemojex.game.refusals import GameRefused, GuessRefused
@@ -17,8 +18,9 @@ from codemojex.miniapp import bodies
 from codemojex.miniapp.auth import Authenticator, Launch
 from codemojex.miniapp.bodies import Body, parse_body, read_json
 from codemojex.miniapp.call import Call, Services
+from codemojex.miniapp.door import Door
 from codemojex.miniapp.errors import ApiError, Rejection, error_response
-from codemojex.miniapp.router import Router, method_not_allowed
+from codemojex.miniapp.router import Route, Router, method_not_allowed
 from codemojex.miniapp.routes import ROUTES
 from codemojex.miniapp.site import Site
 from codemojex.miniapp.stats import NO_ROUTE, STATIC_ROUTE
@@ -60,6 +62,7 @@ class MiniAppServer:
     Attributes:
         stats: the counters for metrics.
         site: the public files.
+        door: admits or refuses newcomers.
         address: the host and port of the listener, with the real port if 0 was configured; None unless listening.
     """
 
@@ -70,6 +73,8 @@ class MiniAppServer:
         self.stats = services.stats
         self.address: tuple[str, int] | None = None
         self.site = site
+        self.door = Door(self._waited_s, lambda player_id: services.hub.has_stream(player_id))
+        self._loop_delay = LoopDelay()
         self._authenticator = authenticator
         self._router = Router(ROUTES)
         self._budget = Budget(connections, bodies.MAX_BYTES, bodies.TIMEOUT_S)
@@ -158,6 +163,7 @@ class MiniAppServer:
                 route, params = self._router.resolve(request.method, path)
             finally:  # a request without a route counts too, and a refusal replaces its error
                 self.services.runner.screen(launch.person.id)
+            self._admit(route, launch.person.id)
             content = await read_json(request, self._budget)
             if content and not route.takes_body:
                 parse_body(content, Body)
@@ -176,7 +182,10 @@ class MiniAppServer:
             )
 
         if route.streams:
-            response = await self._call_with_error_handling(handle, response_language)
+            try:
+                response = await self._call_with_error_handling(handle, response_language)
+            finally:
+                self.door.remember(launch.person.id)
             if not response.prepared and request.writer.output_size and request.transport is not None:
                 request.transport.close()  # the stream has begun, so it is too late for an error response
             return route.name, response
@@ -197,6 +206,18 @@ class MiniAppServer:
         return route.name, self._error_response(
             ApiError("unavailable", "the request timed out"), response_language
         )
+
+    def _admit(self, route: Route, player_id: int) -> None:
+        """Raise `ApiError` if a newcomer asks for their session while the process is full. This runs no query."""
+        self._loop_delay.measure()
+        if not route.is_entrance:
+            self.door.remember(player_id)
+        elif not self.door.admit(player_id):
+            raise ApiError("server_full", "this process is too busy for a new player")
+
+    def _waited_s(self) -> float:
+        """Return the longest wait: for the database, or for the event loop if the CPU is the limit."""
+        return max(self.services.runner.waited_s, self.services.hub.waited_s, self._loop_delay.waited_s)
 
     async def _call_with_error_handling(
         self, handle: Callable[[], Awaitable[web.StreamResponse]], response_language: Language

@@ -10,6 +10,7 @@ from codemojex.monitoring.findings import EarlyWarning, Finding, Level
 from codemojex.monitoring.health import Health
 from codemojex.monitoring.queries.reports import PoisonedUpdate
 from codemojex.monitoring.roles import RoleState, RoleStatus
+from codemojex.store.heartbeats import ProcessState
 from emq.console.history import History
 from emq.console.markup import Content, Html, table, tag
 
@@ -71,6 +72,10 @@ def _warnings(health: Health, queues: History, failed_updates: Sequence[Poisoned
         for status in health.roles:
             if not status.failed and status.state is not RoleState.RUNNING:
                 yield f"{status.role.capitalize()}: {status.summary}."
+    for status in health.roles:
+        for process in status.live:
+            if process.state == ProcessState.RUNNING and process.reason:
+                yield f"{status.role.capitalize()} on {process.host} (PID {process.pid}): {process.reason}"
     for name, snapshots in queues.samples.items():
         if snapshots and snapshots[-1].paused:
             yield f"Queue {name} is paused. Resume it with `codemojex queue resume {name}`."

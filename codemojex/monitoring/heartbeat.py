@@ -94,7 +94,7 @@ class HeartbeatWriter:
 
     def _report(self, part: PartState) -> tuple[ProcessState, str]:
         if part.ready:
-            return ProcessState.RUNNING, ""
+            return ProcessState.RUNNING, part.warning
         return _NOT_READY_STATES.get(part.state, ProcessState.STALLED), redact_secrets(
             part.reason, self._secrets
         )

@@ -122,6 +122,11 @@ MINIAPP_METRICS = {
         "server failures are `internal_error`, `unavailable` and `server_full`. Others appear when they first occur.",
         "reason",
     ),
+    "codemojex_miniapp_newcomers": _counter(
+        "Session requests of players whom this process has not served for ten minutes: `admitted`, or `refused` "
+        "because it was full. A refused page asks again every five to ten seconds, and each attempt counts.",
+        "outcome",
+    ),
     "codemojex_miniapp_streams": _gauge("Open event streams, about one for each connected player."),
     "codemojex_miniapp_streams_limit": _gauge("The most event streams that this process accepts."),
     "codemojex_miniapp_events": _counter("Snapshots pushed to event streams."),

@@ -174,6 +174,8 @@ def _miniapp_metrics(server: MiniAppServer) -> Iterator[Metric]:
     responses = {(route, str(status)): count for (route, status), count in stats.responses.items()}
     yield _labelled_metric("codemojex_miniapp_responses", responses)
     yield _metric("codemojex_miniapp_errors", dict.fromkeys(_MINIAPP_ERRORS, 0) | stats.errors)
+    door = server.door
+    yield _metric("codemojex_miniapp_newcomers", {"admitted": door.admitted, "refused": door.refused})
     yield _metric("codemojex_miniapp_streams", stats.streams)
     yield _metric("codemojex_miniapp_streams_limit", server.services.hub.capacity)
     yield _metric("codemojex_miniapp_events", stats.events)

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING, Any
 
 from codemojex.monitoring.parts import Parts
 from codemojex.store.heartbeats import Role
 from codemojex.store.indexes import INDEX_ADVICE
+from emq.monitoring.display import format_age, format_count
 from emq.worker.options import WorkerStats
 
 if TYPE_CHECKING:
@@ -37,6 +38,7 @@ class PartState:
         state: a stable label, like ``polling`` or ``standing by``.
         reason: an explanation, or empty.
         good_at: the monotonic time of its last success, if any.
+        warning: what the console's Health page should say about a part that is ready, or empty.
     """
 
     name: str
@@ -44,6 +46,7 @@ class PartState:
     state: str
     reason: str = ""
     good_at: float | None = None
+    warning: str = ""
 
     def as_dict(self, now: float) -> dict[str, Any]:
         """Return the part as `/ready` reports it. ``now`` is in monotonic seconds."""
@@ -189,12 +192,23 @@ def readiness_by_role(parts: Parts) -> dict[Role, PartState]:
     """Return the readiness of each role that the process runs, without contacting any server."""
     now, states = time.monotonic(), {}
     if parts.bot is not None:
-        states[Role.BOT] = intake_readiness(parts.bot.entry, now)
+        states[Role.BOT] = replace(intake_readiness(parts.bot.entry, now), warning=_door_warning(parts))
     if parts.worker is not None:
         states[Role.WORKER] = worker_readiness(list(parts.worker.stats.values()), now)
     if parts.outbound is not None:
         states[Role.NOTIFIER] = notifier_readiness(parts.outbound.notifier.outage_s())
     return states
+
+
+def _door_warning(parts: Parts) -> str:
+    refusals = None if parts.miniapp is None else parts.miniapp.door.recent_refusals()
+    if refusals is None:
+        return ""
+    return (
+        f"The Mini App was full and refused {format_count(refusals.total, 'request')} from newcomers, most recently "
+        f"{format_age(int(refusals.age_s) * 1_000)} ago. Their pages keep trying, and people in a game are served. "
+        "If this happens often, add a bot or use a faster machine or a nearer database."
+    )
 
 
 def ready(states: Sequence[PartState]) -> bool:

@@ -702,7 +702,7 @@ heartbeats = Table(
     Column("pid", Integer, nullable=False),
     Column("version", Text, nullable=False),
     Column("state", String(16), nullable=False),  # see `heartbeats.ProcessState`
-    Column("reason", Text, nullable=False),  # why it is not ready; otherwise empty
+    Column("reason", Text, nullable=False),  # why it is not ready; otherwise a warning, or empty
     Column("started_at", UtcDateTime, nullable=False),
     Column("seen_at", UtcDateTime, nullable=False),
 )

@@ -57,6 +57,15 @@ class Hub:
         self._stop = asyncio.Event()
         self._wakeup = asyncio.Event()
 
+    @property
+    def waited_s(self) -> float:
+        """How long players' own results are waiting to be read; see `Batcher.waited_s`."""
+        return self._urgent_reads.waited_s
+
+    def has_stream(self, player_id: int) -> bool:
+        """Return whether a player has an open stream."""
+        return changes.player(player_id) in self._by_topic
+
     @contextlib.contextmanager
     def open(self, watch: Watch, expires_at: datetime) -> Iterator[Stream]:
         """Track a new stream for the duration of the block.

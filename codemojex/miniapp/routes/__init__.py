@@ -16,7 +16,7 @@ from codemojex.miniapp.routes import (
 )
 
 ROUTES = (
-    Route("GET", "api/session", session.get_session),
+    Route("GET", "api/session", session.get_session, is_entrance=True),
     Route("GET", "api/stats", records.get_stats),
     Route("GET", "api/leaderboard", records.get_leaderboard),
     Route("GET", "api/settings", settings.get_settings),

@@ -40,6 +40,11 @@ class SharedTransactions(Generic[T, R]):
         self._single_batcher = Batcher(commit, 1, is_outage)
         self._blocked: set[int] = set()  # players whose last request timed out waiting for a lock
 
+    @property
+    def waited_s(self) -> float:
+        """The longest `Batcher.waited_s`. Requests that wait for a locked row do not count."""
+        return max(batcher.waited_s for batcher in self._batchers)
+
     async def run(self, player_id: int, request: T) -> R:
         """Return the result of a player's request once it is committed.
 

@@ -59,6 +59,12 @@ class Runner:
         self._guesses = SharedTransactions(
             partial(self._commit, _submit_all), _GUESS_BATCH_SIZE, _BATCH_INTERVAL_S
         )
+        self._queues: list[SharedTransactions[Any, Any]] = [self._reads, self._writes, self._guesses]
+
+    @property
+    def waited_s(self) -> float:
+        """How long requests are waiting for a transaction because there are too many; 0 during an outage."""
+        return max(transactions.waited_s for transactions in self._queues)
 
     async def load_gate(self) -> Gate:
         """Read the bans and the maintenance mode from the database."""
@@ -127,7 +133,7 @@ class Runner:
 
     async def close(self) -> None:
         """Cancel the requests that are waiting for a transaction."""
-        for transactions in (self._reads, self._writes, self._guesses):
+        for transactions in self._queues:
             await transactions.close()
 
     async def transact(self, work: Callable[[Session], R], gate: Gate) -> R:
