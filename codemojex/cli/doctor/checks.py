@@ -16,6 +16,7 @@ from telegram.error import InvalidToken, TelegramError
 
 import emq
 from codemojex.cli.doctor.daily import ending_findings
+from codemojex.cli.doctor.distance import distance_finding, measure_round_trip_ms
 from codemojex.cli.doctor.findings import Finding, Level, blame_full_disk
 from codemojex.cli.doctor.machine import check_files, check_public_addresses
 from codemojex.cli.doctor.miniapp import check_miniapp, main_app_findings
@@ -96,6 +97,7 @@ async def _check_database(settings: Settings) -> list[Finding]:
             owner = await store.read(deployment.known_owner)
             maintenance_at = await store.read(deployment.maintenance_at)
             free_connections = await store.read(deployment.free_connections)
+            round_trip_ms = await store.read(measure_round_trip_ms)
             endings = await store.read(ending_findings)
     except StoreError as error:
         return [Finding("database", Level.FAILED, str(error))]
@@ -109,6 +111,8 @@ async def _check_database(settings: Settings) -> list[Finding]:
         findings.append(
             Finding("maintenance", Level.NOTE, detail, "run `codemojex maintenance off` when you are done")
         )
+    if round_trip_ms is not None:
+        findings.append(distance_finding(round_trip_ms))
     if free_connections is not None:
         findings.append(connections_finding(free_connections))
     if owner is not None and settings.bot_id not in (None, owner):
