@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from sqlalchemy import Connection, bindparam, select, union
+from collections.abc import Mapping, Sequence
+
+from sqlalchemy import Connection, select, union
 
 from codemojex.play.outbox import kinds, payloads
 from codemojex.play.outbox.new_notice import NewNotice
@@ -14,6 +16,7 @@ from codemojex.store.schema import (
     guesses,
     members,
 )
+from codemojex.store.statements import in_list
 
 
 def for_game(
@@ -22,6 +25,7 @@ def for_game(
     reason: EndReason,
     winner: PlayerStanding | None,
     final_standings: Standings,
+    topics: Mapping[tuple[int, int], int],
     *,
     has_next_round: bool = False,
 ) -> list[NewNotice]:
@@ -30,12 +34,12 @@ def for_game(
     Args:
         game: the game's row with its room's ``kind``, ``chat_id``, ``thread_id`` and ``day``.
         final_standings: the standings with every guess scored.
+        topics: the result of `private_topics`.
         has_next_round: another round starts automatically.
     """
     if reason is EndReason.REPLACED:
         return []
     shared_fields = outcome(game, reason, winner, has_next_round=has_next_round)
-    topics = {} if game.kind in (RoomKind.GROUP, RoomKind.TOPIC) else _topics_by_chat(tx, game)
     # Telegram gives a private chat the id of the person in it.
     return [
         kinds.ENDED.to(
@@ -44,7 +48,7 @@ def for_game(
                 **shared_fields,
                 **own_result(final_standings.of(chat_id), final_standings.ranked_count, winner),
             },
-            thread_id=topics.get(chat_id, game.thread_id),
+            thread_id=topics.get((game.id, chat_id), game.thread_id),
             game_id=game.id,
         )
         for chat_id in _recipients(tx, game)
@@ -99,13 +103,18 @@ def _recipients(tx: Connection, game: AnyRow) -> list[int]:
     return sorted(player_id for player_id in player_ids if player_id > 0)
 
 
-def _topics_by_chat(tx: Connection, game: AnyRow) -> dict[int, int]:
-    """Return the topic in which each chat last guessed, by chat id. Chats without topics are omitted."""
-    return {row.chat_id: row.thread_id for row in tx.execute(_SELECT_TOPICS, {"game": game.id})}
+def private_topics(tx: Connection, games: Sequence[AnyRow]) -> dict[tuple[int, int], int]:
+    """Return the topic in which each private chat last guessed, by game id and chat id, in at most one statement.
+
+    Chats without topics are omitted.
+    """
+    ids = [game.id for game in games if game.kind not in (RoomKind.GROUP, RoomKind.TOPIC)]
+    rows = tx.execute(_SELECT_TOPICS, {"games": ids}) if ids else ()
+    return {(row.game_id, row.chat_id): row.thread_id for row in rows}
 
 
 _SELECT_TOPICS = (
-    select(guesses.c.chat_id, guesses.c.thread_id)
-    .where(guesses.c.game_id == bindparam("game"), guesses.c.thread_id != 0)
-    .order_by(guesses.c.ordinal)
+    select(guesses.c.game_id, guesses.c.chat_id, guesses.c.thread_id)
+    .where(in_list(guesses.c.game_id, "games"), guesses.c.thread_id != 0)
+    .order_by(guesses.c.game_id, guesses.c.ordinal)
 )

@@ -132,7 +132,10 @@ def _settle_games(
         return SettledGames({}, {}, [])
     batch = _close_games(tx, games, causes, now)
     continued_game_ids = _schedule_next_rounds(tx, batch, now)
-    drafts = [draft for game in games for draft in _final_notices(tx, batch, game, continued_game_ids)]
+    topics = ending_notices.private_topics(tx, games)
+    drafts = [
+        draft for game in games for draft in _final_notices(tx, batch, game, continued_game_ids, topics)
+    ]
     recorded_results = _record_results(tx, batch, now, tz)
     duel_notices = [
         draft for game in games for draft in duels.ending_notices(tx, game, batch.standings[game.id])
@@ -191,7 +194,11 @@ def _schedule_next_rounds(tx: Connection, batch: _ClosedBatch, now: datetime) ->
 
 
 def _final_notices(
-    tx: Connection, batch: _ClosedBatch, game: AnyRow, continued_game_ids: Collection[int]
+    tx: Connection,
+    batch: _ClosedBatch,
+    game: AnyRow,
+    continued_game_ids: Collection[int],
+    topics: Mapping[tuple[int, int], int],
 ) -> list[NewNotice]:
     """Return a game's last notices in order: unreported results, then the endings."""
     final_standings, winner_id = batch.standings[game.id], batch.winners.get(game.id)
@@ -206,6 +213,7 @@ def _final_notices(
             batch.causes[game.id],
             winner,
             final_standings,
+            topics,
             has_next_round=game.id in continued_game_ids,
         ),
     ]
