@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
+from functools import partial
 from typing import NamedTuple
 
 import structlog
@@ -31,6 +32,7 @@ from codemojex.play.outbox.priority import Priority
 from codemojex.play.views.cards import CardView
 from codemojex.store.engine import TryAgain
 from codemojex.store.heartbeats import release_number
+from codemojex.store.pipelining import run_pipelined
 from codemojex.texts import Texts
 
 log = structlog.get_logger(__name__)
@@ -384,8 +386,15 @@ def render_requested(tx: Connection, selections: Sequence[ChatSelection], now: d
             raise TryAgain("another sender was faster")
         cards_by_id |= claimed_cards
         views = render_cards.read_views(tx, cards_by_id.values())
+        # A group's board or post reads its own lines. A composer's view is complete, so it needs no pipeline.
+        shared_cards = []
         for card_id, selection in selections_by_card.items():
-            selection.show(cards_by_id[card_id], views)
+            show = partial(selection.show, cards_by_id[card_id], views)
+            if card_id in claimed_cards:
+                shared_cards.append(show)
+            else:
+                show()
+        run_pipelined(tx, shared_cards)
 
 
 def claim_notices(tx: Connection, notices: Sequence[Notice], now: datetime) -> None:
