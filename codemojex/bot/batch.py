@@ -1,36 +1,33 @@
 """Process a batch of updates inside its transaction.
 
-Each update is first screened without a query: this filters out chatter, floods and banned senders. Plain guesses
-are then submitted together in a constant number of statements, and everything else goes to a handler, one update
-at a time. This repeats in rounds, because an update must wait for earlier ones from the same person or chat.
+Each update is first screened without a query: this filters out chatter, floods and banned senders. The others are
+processed in `rounds`. Typed guesses and taps on a draft's keys take a constant number of statements in a round, and
+the handlers of common commands share their round trips. If updates fail together, bisection finds the one at fault.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from contextlib import AbstractContextManager, nullcontext
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from datetime import datetime
-from enum import StrEnum
-from typing import Any, NamedTuple
+from functools import partial
+from typing import Any, NamedTuple, TypeVar
 
 import structlog
 from sqlalchemy import Connection
 from structlog.contextvars import bound_contextvars
-from telegram import Bot, Update
 
 from codemojex.bot.actors import AdminIds, actor_from_update, sender_id, sent_at
 from codemojex.bot.comments import find_commented_post_id
 from codemojex.bot.costs import cost_of, cost_of_text
-from codemojex.bot.filters import Handler
-from codemojex.bot.handlers import command_table, handlers
+from codemojex.bot.handlers import command_table
+from codemojex.bot.key_taps import KeyTap, parse_key_tap
 from codemojex.bot.language import ChatPreferences
 from codemojex.bot.raw_updates import (
     RawUpdate,
     as_json,
-    as_typed_command,
     chat_of,
-    check_ids,
     command_name,
     deduplication_key,
     is_id,
@@ -41,61 +38,29 @@ from codemojex.bot.raw_updates import (
     pressed_command,
     text_of,
 )
+from codemojex.bot.rounds import Round, Stage
+from codemojex.bot.router import Match, Router, UpdateOutcome, can_be_pipelined
 from codemojex.bot.sightings import record_sightings
 from codemojex.bot.turn import Press, Turn
 from codemojex.game.refusals import GameRefused, GuessRefused, WrongLength
-from codemojex.play.actions import guesses
+from codemojex.play.actions import guesses, keyboard
+from codemojex.play.actions.keyboard import KeyPress
 from codemojex.play.admission import updates
 from codemojex.play.admission.batches import BatchSnapshot, PlainMessage, Reading, Skipped, submit_plain
 from codemojex.play.admission.guesses import Receipt, Submission
 from codemojex.play.context import Context, Effects, Session
 from codemojex.play.context.rate_limits import RateLimitKind, Refusal
-from codemojex.play.outbox.buttons import Answer, CallbackAnswer, MessageDeletion
+from codemojex.play.outbox.buttons import Answer, ButtonAction, CallbackAnswer, MessageDeletion
 from codemojex.play.people import players
+from codemojex.play.rooms import members
 from codemojex.store.engine import TryAgain, is_outage
+from codemojex.store.pipelining import run_pipelined
 from codemojex.telemetry.logs import id_fields
 
 log = structlog.get_logger(__name__)
 
-
-class UpdateOutcome(StrEnum):
-    """What happened to an update; stored in the `updates` table."""
-
-    HANDLED = "handled"
-    REFUSED = "refused"
-    DUPLICATE = "duplicate"
-    IGNORED = "ignored"
-    UNKNOWN = "unknown"
-    POISON = "poison"
-    WAITING = "waiting"
-
-
-class Match(NamedTuple):
-    """A parsed update, its handler, and the result of the handler's ``check_update``."""
-
-    update: Update
-    handler: Handler
-    check_result: Any
-
-
-class Router:
-    """Selects the handler for an update. It performs no I/O."""
-
-    def __init__(self, bot: Bot) -> None:
-        self.menu = command_table().listed()
-        self._bot = bot
-        self._handlers = handlers()
-
-    def match(self, raw: RawUpdate, now: datetime) -> Match | UpdateOutcome:
-        """Return the first handler that matches, or the update's outcome if none does."""
-        check_ids(raw)
-        update = Update.de_json(as_typed_command(raw, now), self._bot)
-        for handler in self._handlers:
-            check_result = handler.check_update(update)
-            if check_result is not None and check_result is not False:
-                return Match(update, handler, check_result)
-        is_known_type = any(getattr(update, name) is not None for name in Update.ALL_TYPES)
-        return UpdateOutcome.IGNORED if is_known_type else UpdateOutcome.UNKNOWN
+_Item = TypeVar("_Item")
+_Result = TypeVar("_Result")
 
 
 class _Charge(NamedTuple):
@@ -114,6 +79,7 @@ class _PendingUpdate:
         index: its position in the batch.
         order_keys: the ids of its sender and chats. Updates that share a key are processed in order.
         plain_message: the parsed message, while it may still be submitted in bulk with other guesses; otherwise None.
+        key_tap: the parsed tap on a draft's key, unless it has been refused; None for any other update.
         match: its handler, once it has been routed.
         charge: its rate limit cost; None if it has no sender.
     """
@@ -123,6 +89,7 @@ class _PendingUpdate:
     key: updates.UpdateKey
     order_keys: frozenset[int]
     plain_message: PlainMessage | None
+    key_tap: KeyTap | None = None
     match: Match | None = None
     charge: _Charge | None = None
     refusal: Refusal | None = None
@@ -144,6 +111,14 @@ class _PlainGuess(NamedTuple):
     parse_result: Submission | GuessRefused
 
 
+class _Handled(NamedTuple):
+    """What a handler did. It counts only if the handler's writes are kept."""
+
+    outcome: UpdateOutcome
+    effects: Effects
+    refusal: Refusal | None = None
+
+
 @dataclass(slots=True)
 class Batch:
     """Processes a batch of updates in one database transaction.
@@ -160,7 +135,10 @@ class Batch:
     raws: Sequence[RawUpdate]
     uses_savepoints: bool = True
     results: dict[int, tuple[UpdateOutcome, Effects]] = field(default_factory=dict)
-    _languages: ChatPreferences | None = None
+    _preferences: ChatPreferences | None = None
+    _commanded_keys: set[int] = field(
+        default_factory=set
+    )  # people and chats whose preferences may be outdated
 
     @property
     def tx(self) -> Connection:
@@ -172,6 +150,7 @@ class Batch:
         self.session.cache.expected_sender_ids = _text_sender_ids(self.raws)
         pending_updates = self._deduplicate()
         remaining_updates = [pending for pending in pending_updates if not self._screen(pending)]
+        self._lock_senders(remaining_updates)
         while remaining_updates:
             remaining_updates = self._run_round(remaining_updates)
         record_sightings(self.session, [pending.raw for pending in pending_updates])
@@ -208,7 +187,7 @@ class Batch:
                 self.session.rates.charge(*pending.charge)
                 self._check_access(pending, pending.charge.actor_id)
             except GameRefused as refusal:
-                pending.refusal, pending.plain_message = refusal, None
+                pending.refusal, pending.plain_message, pending.key_tap = refusal, None, None
                 outcome = None if refusal.tell else UpdateOutcome.REFUSED
         if outcome is not None:
             self._finish(pending, outcome)
@@ -217,6 +196,9 @@ class Batch:
     def _check_access(self, pending: _PendingUpdate, actor: int) -> None:
         if pending.plain_message is not None:
             self.session.check_access(actor, private=pending.plain_message.chat.id > 0)
+            return
+        if pending.key_tap is not None:
+            self.session.check_access(actor, private=pending.key_tap.actor.private)
             return
         command, is_private = (
             command_table().find(command_name(pending.raw)),
@@ -228,6 +210,9 @@ class Batch:
 
     def _classify(self, pending: _PendingUpdate) -> UpdateOutcome | None:
         """Set the update's handler and rate limit cost. Return its outcome if it needs no handler, otherwise None."""
+        if pending.key_tap is not None:
+            pending.charge = _Charge(pending.key_tap.actor.id, keyboard.TAP_COST, self.session.now)
+            return None
         message = pending.plain_message
         if message is not None:
             kinds = guesses.submit.cost
@@ -248,62 +233,80 @@ class Batch:
             pending.charge = _Charge(actor, cost_of(update, match.handler), sent_at(update, self.session.now))
         return None
 
+    def _lock_senders(self, pending_updates: Sequence[_PendingUpdate]) -> None:
+        """Lock all senders in id order, unless a single stage will do so. Otherwise two bots could deadlock."""
+        if all(each.plain_message for each in pending_updates) or all(
+            each.key_tap for each in pending_updates
+        ):
+            return
+        if len(player_ids := _sender_ids(pending_updates)) > 1 and self.tx.dialect.name == "postgresql":
+            players.lock_all(self.tx, player_ids)
+
     def _run_round(self, pending_updates: Sequence[_PendingUpdate]) -> list[_PendingUpdate]:
         """Process the updates that do not have to wait for an earlier update. Return those left for the next round."""
         plain_messages = [
             pending.plain_message for pending in pending_updates if pending.plain_message is not None
         ]
         snapshot = BatchSnapshot.of(self.tx, plain_messages, self.session.rules.tz)
-        bulk_guesses: list[_PlainGuess] = []
-        individual_updates: list[_PendingUpdate] = []
-        deferred_updates: list[_PendingUpdate] = []
-        individual_keys: set[int] = set()  # people and chats with an update in `individual_updates`
-        deferred_keys: set[int] = set()  # people and chats with an update in `deferred_updates`
+        this_round = Round()
+        plain_guesses: list[_PlainGuess] = []
+        stages: dict[Stage, list[_PendingUpdate]] = {stage: [] for stage in Stage}
         for pending in pending_updates:
-            parse_result = _read_guess(pending, snapshot)
-            needs_handler = parse_result is Skipped.NEEDS_HANDLER
-            if pending.order_keys & deferred_keys or (
-                not needs_handler and pending.order_keys & individual_keys
-            ):
-                deferred_keys |= pending.order_keys
-                deferred_updates.append(pending)
-            elif isinstance(parse_result, Skipped):
-                if needs_handler:
-                    individual_keys |= pending.order_keys
-                    individual_updates.append(pending)
-                else:
-                    self._finish(pending, UpdateOutcome.HANDLED)
+            reading = _read_guess(pending, snapshot)
+            stage = this_round.place(_stage_for(pending, reading), pending.order_keys, _blocked_keys(pending))
+            if stage is not Stage.GUESSES:
+                stages[stage].append(pending)
+            elif isinstance(reading, Skipped):
+                self._finish(pending, UpdateOutcome.HANDLED)
             elif pending.plain_message is not None:
-                bulk_guesses.append(_PlainGuess(pending, pending.plain_message, parse_result))
-        self._submit(snapshot, bulk_guesses)
-        for pending in individual_updates:
+                plain_guesses.append(_PlainGuess(pending, pending.plain_message, reading))
+        self._submit(snapshot, plain_guesses)
+        self._press_keys(stages[Stage.KEYS])
+        left_out = self._handle_pipelined(stages[Stage.PIPELINED])
+        for pending in sorted([*left_out, *stages[Stage.ALONE]], key=lambda each: each.index):
             self._handle_alone(pending)
-        return deferred_updates
+        return stages[Stage.NEXT_ROUND]
 
-    def _submit(self, snapshot: BatchSnapshot, plain_guesses: Sequence[_PlainGuess]) -> None:
-        """Submit guesses together. If that fails, bisect to isolate the guess that causes the failure."""
-        if not plain_guesses:
+    def _run_together(
+        self,
+        items: Sequence[_Item],
+        run: Callable[[Sequence[_Item]], Sequence[_Result]],
+        on_failure: Callable[[_Item, Exception], None],
+    ) -> Iterator[tuple[_Item, _Result]]:
+        """Yield each item with its result from ``run``. If that fails, bisect to find the item that causes it."""
+        if not items:
             return
         try:
             with self._savepoint():
-                parsed_guesses = [(guess.message, guess.parse_result) for guess in plain_guesses]
-                results = submit_plain(self.session.guesses, snapshot, parsed_guesses)
+                results = run(items)
         except Exception as error:
             self._check_rolled_back(error)
-            if len(plain_guesses) == 1:
-                self._handle_alone(plain_guesses[0].pending)
+            if len(items) == 1:
+                on_failure(items[0], error)
                 return
             log.info(
-                "submitting guesses failed; retrying in halves",
+                "processing updates together failed; retrying in halves",
                 event_key="admission.batch_split",
-                guesses=len(plain_guesses),
+                updates=len(items),
                 error=type(error).__name__,
             )
-            middle = len(plain_guesses) // 2
-            self._submit(snapshot, plain_guesses[:middle])
-            self._submit(snapshot, plain_guesses[middle:])
-            return
-        for guess, result in zip(plain_guesses, results, strict=True):
+            middle = len(items) // 2
+            yield from self._run_together(items[:middle], run, on_failure)
+            yield from self._run_together(items[middle:], run, on_failure)
+        else:
+            yield from zip(items, results, strict=True)
+
+    def _submit(self, snapshot: BatchSnapshot, plain_guesses: Sequence[_PlainGuess]) -> None:
+        """Submit typed guesses together. A handler explains each refusal, and retries a guess that fails."""
+
+        def submit(some: Sequence[_PlainGuess]) -> list[Receipt | GuessRefused | Skipped]:
+            return submit_plain(
+                self.session.guesses, snapshot, [(each.message, each.parse_result) for each in some]
+            )
+
+        for guess, result in self._run_together(
+            plain_guesses, submit, lambda each, _: self._handle_alone(each.pending)
+        ):
             pending = guess.pending
             if isinstance(result, Receipt):
                 admitted_guesses = [] if result.duplicate else [result.item]
@@ -316,52 +319,113 @@ class Batch:
             else:
                 self._finish(pending, UpdateOutcome.REFUSED)
 
+    def _press_keys(self, pending_updates: Sequence[_PendingUpdate]) -> None:
+        """Apply taps to their drafts together, and answer each with its own toast."""
+
+        def press(some: Sequence[_PendingUpdate]) -> list[_Handled]:
+            preferences = self._preferences_for(some)
+            taps = [(each.raw, each.key_tap) for each in some if each.key_tap is not None]
+            presses = [
+                KeyPress(Context(self.session, tap.actor, effects=Effects()), tap.tap, raw["update_id"])
+                for raw, tap in taps
+            ]
+            handled = []
+            for (raw, tap), each, result in zip(
+                taps, presses, keyboard.press_keys(self.session, presses), strict=True
+            ):
+                each.ctx.effects.answers.append(tap.answer(result, preferences.texts(raw)))
+                refusal = result if isinstance(result, GuessRefused | GameRefused) else None
+                outcome = UpdateOutcome.HANDLED if refusal is None else UpdateOutcome.REFUSED
+                handled.append(_Handled(outcome, each.ctx.effects, refusal))
+            return handled
+
+        for pending, handled in self._run_together(pending_updates, press, self._quarantine):
+            self._accept(pending, handled)
+
+    def _handle_pipelined(self, pending_updates: Sequence[_PendingUpdate]) -> Sequence[_PendingUpdate]:
+        """Run the handlers of unrelated updates in turns. Return the updates that must be handled alone instead."""
+        if len(pending_updates) < 2:
+            return pending_updates
+        # The members of a friends' room share its games, although their chats are different.
+        member_ids = members.joined_room_ids(self.tx, _sender_ids(pending_updates)).keys()
+        unrelated = [each for each in pending_updates if member_ids.isdisjoint(each.order_keys)]
+        unrelated.sort(key=lambda each: sorted(each.order_keys))  # cards and notices are locked in chat order
+        for pending, handled in self._run_together(unrelated, self._call_handlers, self._quarantine):
+            self._accept(pending, handled)
+        return [each for each in pending_updates if not member_ids.isdisjoint(each.order_keys)]
+
     def _handle_alone(self, pending: _PendingUpdate) -> None:
-        with bound_contextvars(**id_fields(update=[pending.raw["update_id"]])):
-            self._handle(pending)
-
-    def _handle(self, pending: _PendingUpdate) -> None:
         """Pass one update to its handler, and quarantine it if that fails."""
-        self._languages = languages = self._languages or ChatPreferences.of(self.tx, self.raws)
-        effects = Effects()
-        try:
-            match = pending.match or self.router.match(pending.raw, self.session.now)
+        for _, handled in self._run_together([pending], self._call_handlers, self._quarantine):
+            self._accept(pending, handled)
+
+    def _call_handlers(self, pending_updates: Sequence[_PendingUpdate]) -> list[_Handled]:
+        preferences = self._preferences_for(pending_updates)
+        return run_pipelined(
+            self.tx, [partial(self._call_handler, each, preferences) for each in pending_updates]
+        )
+
+    def _call_handler(self, pending: _PendingUpdate, preferences: ChatPreferences) -> _Handled:
+        raw, effects = pending.raw, Effects()
+        with bound_contextvars(**id_fields(update=[raw["update_id"]])):
+            match = pending.match or self.router.match(raw, self.session.now)
             if isinstance(match, UpdateOutcome):
-                outcome = match
-            else:
-                post_id = find_commented_post_id(self.tx, pending.raw, self.session.now)
-                actor = actor_from_update(pending.raw, match.update, self.admins, post_id)
-                sent_time = sent_at(match.update, self.session.now)
-                with self._savepoint(), Context(self.session, actor, sent_time, effects) as ctx:
-                    if languages.is_reachable_again(pending.raw):
-                        players.mark_reachable(self.tx, actor.chat.id)  # not every handler loads the player
-                    texts, is_quiet = languages.texts(pending.raw), languages.quiet(pending.raw)
-                    turn = Turn(
-                        match.update, ctx, texts, self.router.menu, _read_press(pending.raw), is_quiet
-                    )
-                    outcome = self._call(match, pending, turn)
-        except Exception as error:
-            self._check_rolled_back(error)
-            self.session.cache.clear()
-            effects, outcome = Effects(), UpdateOutcome.POISON
-            quarantine(self.tx, pending.raw, error, self.session.now)
-        self._finish(pending, outcome, effects)
+                return _Handled(match, effects, pending.refusal)
+            post_id = find_commented_post_id(self.tx, raw, self.session.now)
+            actor = actor_from_update(raw, match.update, self.admins, post_id)
+            with Context(self.session, actor, sent_at(match.update, self.session.now), effects) as ctx:
+                if preferences.is_reachable_again(raw):
+                    players.mark_reachable(self.tx, actor.chat.id)  # not every handler loads the player
+                texts, is_quiet = preferences.texts(raw), preferences.quiet(raw)
+                turn = Turn(match.update, ctx, texts, self.router.menu, _read_press(raw), is_quiet)
+                refusal = pending.refusal or self._call(match, pending, turn)
+                if refusal is not None:
+                    turn.refuse(refusal)
+        return _Handled(UpdateOutcome.HANDLED if refusal is None else UpdateOutcome.REFUSED, effects, refusal)
 
-    def _call(self, match: Match, pending: _PendingUpdate, turn: Turn) -> UpdateOutcome:
+    def _call(self, match: Match, pending: _PendingUpdate, turn: Turn) -> Refusal | None:
         update, handler, check_result = match
-        if pending.refusal is None:
-            handler.collect_additional_context(turn, update, None, check_result)  # type: ignore[arg-type]
-            try:
-                callback: Any = handler.callback  # a plain function; see `filters`
-                callback(turn)
-                return UpdateOutcome.HANDLED
-            except (GuessRefused, GameRefused) as refusal:
-                pending.refusal = self._charge_refusal(pending, refusal)
-        turn.refuse(pending.refusal)
-        return UpdateOutcome.REFUSED
+        handler.collect_additional_context(turn, update, None, check_result)  # type: ignore[arg-type]
+        callback: Any = handler.callback  # a plain function; see `filters`
+        try:
+            callback(turn)
+        except (GuessRefused, GameRefused) as refusal:
+            return self._charge_refusal(pending, refusal)
+        return None
 
-    def _savepoint(self) -> AbstractContextManager[object]:
-        return self.tx.begin_nested() if self.uses_savepoints else nullcontext()
+    def _preferences_for(self, pending_updates: Sequence[_PendingUpdate]) -> ChatPreferences:
+        """Return the preferences of the batch's chats, and read them again if a command may have changed these."""
+        if self._preferences is None or any(
+            each.order_keys & self._commanded_keys for each in pending_updates
+        ):
+            self._preferences = ChatPreferences.of(self.tx, self.raws)
+            self._commanded_keys.clear()
+        return self._preferences
+
+    def _accept(self, pending: _PendingUpdate, handled: _Handled) -> None:
+        if pending.key_tap is None and command_name(pending.raw):
+            self._commanded_keys |= pending.order_keys
+        pending.refusal = handled.refusal
+        self._finish(pending, handled.outcome, handled.effects)
+
+    def _quarantine(self, pending: _PendingUpdate, error: Exception) -> None:
+        quarantine(self.tx, pending.raw, error, self.session.now)
+        self._finish(pending, UpdateOutcome.POISON)
+
+    @contextmanager
+    def _savepoint(self) -> Iterator[None]:
+        """After an error, undo the block's writes, its cached rows and its rate limit charges."""
+        if not self.uses_savepoints:
+            yield
+            return
+        buckets = dict(self.session.rates.pending_buckets)
+        try:
+            with self.tx.begin_nested():
+                yield
+        except Exception:
+            self.session.cache.clear()
+            self.session.rates.pending_buckets = buckets
+            raise
 
     def _check_rolled_back(self, error: Exception) -> None:
         """Raise unless processing can continue after ``error``.
@@ -392,10 +456,32 @@ class Batch:
 def _pending_update(index: int, raw: RawUpdate) -> _PendingUpdate:
     message = parse_plain_message(raw)
     if message is None:
-        return _PendingUpdate(index, raw, deduplication_key(raw), ordering_keys(raw), None)
+        return _PendingUpdate(
+            index, raw, deduplication_key(raw), ordering_keys(raw), None, parse_key_tap(raw)
+        )
     person_id, chat_id = message.person.id, message.chat.id
     key = updates.UpdateKey(message.update_id, "message", chat_id, message.message_id)
     return _PendingUpdate(index, raw, key, frozenset((person_id, chat_id)), message)
+
+
+def _sender_ids(pending_updates: Sequence[_PendingUpdate]) -> set[int]:
+    return {id for pending in pending_updates for id in pending.order_keys if id > 0}
+
+
+def _stage_for(pending: _PendingUpdate, reading: Reading) -> Stage:
+    if reading is not Skipped.NEEDS_HANDLER:
+        return Stage.GUESSES
+    if pending.key_tap is not None:
+        return Stage.KEYS
+    return Stage.PIPELINED if can_be_pipelined(pending.raw) else Stage.ALONE
+
+
+def _blocked_keys(pending: _PendingUpdate) -> frozenset[int]:
+    """Return the keys for which an update holds back later guesses. Editing a draft affects nobody else in a group."""
+    key_tap = pending.key_tap
+    if key_tap is None or key_tap.tap.key is ButtonAction.SUBMIT:
+        return pending.order_keys
+    return frozenset([key_tap.actor.id])
 
 
 def _read_guess(pending: _PendingUpdate, snapshot: BatchSnapshot) -> Reading:

@@ -23,6 +23,7 @@ from codemojex.play.context.rate_limits import RateLimitKind
 
 Callback = Callable[[Turn], None]
 Cost = Sequence[RateLimitKind] | Callable[[str], Sequence[RateLimitKind]]
+Pipelined = bool | Callable[[Sequence[str]], bool]
 Completions = Mapping[str, Sequence[Sequence[str]]]
 
 
@@ -70,6 +71,7 @@ class Command:
     registers: bool
     takes_arguments: bool
     completions: Completions
+    pipelined: Pipelined
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -79,6 +81,10 @@ class Command:
     def cost_of(self, argument: str) -> Sequence[RateLimitKind]:
         """Return the rate limits that the command counts against, given its first argument in lower case."""
         return self.cost(argument) if callable(self.cost) else self.cost
+
+    def is_pipelined(self, arguments: Sequence[str]) -> bool:
+        """Return whether the handler may run in turns with others, given the command's arguments."""
+        return self.pipelined(arguments) if callable(self.pipelined) else self.pipelined
 
     def handlers(self) -> Iterator[Handler]:
         """Yield the handlers of the command, in the order in which they are tried."""
@@ -113,6 +119,7 @@ def command(
     registers: bool = False,
     takes_arguments: bool = True,
     completions: Completions | None = None,
+    pipelined: Pipelined = False,
 ) -> Callable[[Callback], Command]:
     """Declare the decorated function, in any module of `bot.handlers`, as the handler of ``/name``.
 
@@ -128,6 +135,8 @@ def command(
             Pressing its buttons does not, because old buttons remain in the chat after ``/privacy forget``.
         takes_arguments: if False, any argument is refused.
         completions: groups of words for the terminal's tab completion, keyed by the arguments typed so far.
+        pipelined: whether a crowd's uses of the command may share their round trips, or a function of the arguments
+            that says so. The handler must then write only rows of its own player and chat; see `store.pipelining`.
     """
     return partial(
         Command,
@@ -144,6 +153,7 @@ def command(
         registers=registers,
         takes_arguments=takes_arguments,
         completions=completions or {},
+        pipelined=pipelined,
     )
 
 

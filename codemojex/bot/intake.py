@@ -25,9 +25,10 @@ from telegram import Bot
 
 from codemojex.bot.actors import AdminIds
 from codemojex.bot.admins import Admins
-from codemojex.bot.batch import Batch, Router, UpdateOutcome, missing_answers, quarantine
+from codemojex.bot.batch import Batch, missing_answers, quarantine
 from codemojex.bot.maintenance import announce_maintenance
 from codemojex.bot.raw_updates import RawUpdate, as_json, date_of, deduplication_key, is_id, ordering_keys
+from codemojex.bot.router import Router, UpdateOutcome
 from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.actions.runner import GATE_MAX_AGE_S, Runner
 from codemojex.play.admission import updates

@@ -270,7 +270,13 @@ def ordering_keys(raw: RawUpdate) -> frozenset[int]:
 
 
 def _parse_person(raw: Any) -> Person | None:
-    if not isinstance(raw, dict) or not raw.keys() <= _USER_FIELDS or raw.get("is_bot") is not False:
+    is_plain = isinstance(raw, dict) and raw.keys() <= _USER_FIELDS and raw.get("is_bot") is False
+    return parse_user(raw) if is_plain else None
+
+
+def parse_user(raw: Any) -> Person | None:
+    """Parse a ``User`` object, ignoring unknown fields. Return None if its id or a name is invalid."""
+    if not isinstance(raw, dict):
         return None
     names = [raw.get(name) for name in ("last_name", "username", "language_code")]
     id, first_name = raw.get("id"), raw.get("first_name")

@@ -164,12 +164,8 @@ class Turn:
     def toast(self, text: str | None = None, *, alert: bool = False, link: str | None = None) -> None:
         """Answer the callback query, if the update is a button press. See `CallbackAnswer` for the arguments."""
         query = self.pressed or self.update.callback_query
-        if query is None:
-            return
-        toast_text = None if text is None else self.texts.adapt_text(text)
-        if toast_text is not None and len(toast_text) > _MAX_TOAST_LENGTH:
-            toast_text = toast_text[: _MAX_TOAST_LENGTH - 1] + "…"
-        self.answer(CallbackAnswer(query.id, toast_text, alert, link))
+        if query is not None:
+            self.answer(toast_answer(query.id, text, self.texts, alert=alert, link=link))
 
     def answer(self, answer: Answer) -> None:
         """Make a best-effort call to Telegram after the commit, bypassing the outbox."""
@@ -194,3 +190,13 @@ class Turn:
         """Tell an anonymous admin, or someone posting as a channel, that they cannot play; once per chat."""
         if not self.quiet and chats.record_first_warning(self.ctx, "disguise"):
             self.reply(self.texts.anonymous_hint())
+
+
+def toast_answer(
+    query_id: str, text: str | None, texts: Texts, *, alert: bool = False, link: str | None = None
+) -> CallbackAnswer:
+    """Return the answer to a tap, with its text adapted to the reader and cut to Telegram's limit."""
+    toast_text = None if text is None else texts.adapt_text(text)
+    if toast_text is not None and len(toast_text) > _MAX_TOAST_LENGTH:
+        toast_text = toast_text[: _MAX_TOAST_LENGTH - 1] + "…"
+    return CallbackAnswer(query_id, toast_text, alert, link)

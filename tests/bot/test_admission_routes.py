@@ -24,7 +24,7 @@ from codemojex.play.people import access, players
 from codemojex.store import schema
 from tests.play.makers import FAR
 from tests.support.intake import ADA, BO, FRUIT, MISS, NEAR, SECRET, IntakeHarness, Raw, chat_of, person
-from tests.support.statements import rows
+from tests.support.statements import Tables, dump_tables, restore_tables, rows
 
 ADMITTED = "admitted"
 NO_GUESS = None
@@ -320,17 +320,10 @@ async def _forget(harness: IntakeHarness, player: int) -> None:
 
 # -- The routes ------------------------------------------------------------------------------------
 
-Tables = dict[str, list[dict[str, Any]]]
-
-
-async def _dump(harness: IntakeHarness) -> Tables:
-    tables = schema.metadata.sorted_tables
-    return {table.name: [row._asdict() for row in await rows(harness.store, table)] for table in tables}
-
 
 async def _effects(harness: IntakeHarness) -> Tables:
     """Return every row and queued job, without the ids that each route generates anew."""
-    tables = await _dump(harness) | {"jobs": [job._asdict() for job in harness.queued]}
+    tables = await dump_tables(harness.store) | {"jobs": [job._asdict() for job in harness.queued]}
     for row in (*tables["guesses"], *tables["notices"], *tables["rooms"], *tables["jobs"]):
         del row["id"]
     return tables
@@ -338,15 +331,7 @@ async def _effects(harness: IntakeHarness) -> Tables:
 
 async def _restore(harness: IntakeHarness, tables: Tables) -> None:
     """Return the database and the bot to the state before the guesses."""
-
-    def write(tx):
-        for table in reversed(schema.metadata.sorted_tables):
-            tx.execute(table.delete())
-        for table in schema.metadata.sorted_tables:
-            if tables[table.name]:
-                tx.execute(table.insert(), tables[table.name])
-
-    await harness.store.transact(write)
+    await restore_tables(harness.store, tables)
     harness.queued.clear()
     harness.restart()
 
@@ -384,7 +369,7 @@ async def test_every_route_gives_a_guess_the_same_outcome(harness, monkeypatch, 
     updates = [harness.message(each.player, each.text, each.chat) for each in guesses]
     for guess, update in zip(guesses, updates, strict=True):
         update["message"] |= guess.fields
-    before = await _dump(harness)
+    before = await dump_tables(harness.store)
     batch_results = []
 
     def record(*args):
@@ -410,4 +395,4 @@ async def test_every_route_gives_a_guess_the_same_outcome(harness, monkeypatch, 
             app_guess = _app_guess(guess, update, before["games"][guess.game]["id"])
             assert await _play_in_app(harness, app_guess) == guess.outcome
     if any(each.game is not None for each in guesses):
-        assert _admitted(await _dump(harness)) == _admitted(after_handlers)
+        assert _admitted(await dump_tables(harness.store)) == _admitted(after_handlers)

@@ -17,7 +17,7 @@ import pytest
 from sqlalchemy import text
 
 import emq
-from codemojex.bot.batch import UpdateOutcome
+from codemojex.bot.router import UpdateOutcome
 from codemojex.monitoring import health, metrics
 from codemojex.monitoring.findings import Finding, Level
 from codemojex.monitoring.queries.backlog import Backlog

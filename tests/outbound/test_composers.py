@@ -12,6 +12,7 @@ from codemojex.local.telegram import Message
 from codemojex.local.telegram import Person as TelegramPerson
 from codemojex.outbound.messages import Unsent
 from codemojex.play.aids import drafts
+from codemojex.play.aids.draft_edits import Draft
 from codemojex.play.outbox import buttons, once
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.people import preferences
@@ -22,7 +23,7 @@ from codemojex.store.schema import games
 from tests.outbound.harness import Harness
 from tests.outbound.matches import SEND, Match, solo_match
 from tests.play.makers import FAR as FAR_OFF
-from tests.play.makers import NEAR, SECRET, WRONG
+from tests.play.makers import NEAR, SECRET, WRONG, edit_draft, tap_draft
 from tests.support.waiting import until
 
 APPLE, BANANA = SECRET[0], SECRET[1]
@@ -53,12 +54,12 @@ async def match_without_tips(harness: Harness, person: TelegramPerson) -> Match:
     return match
 
 
-async def tap(match: Match, key: Any, version: int = 0) -> drafts.DraftView:
+async def tap(match: Match, key: Any, version: int = 0) -> Draft:
     """Tap a button as the game's player."""
     table = match.table
     player = next(iter(table.people.values()))
     return await match.harness.store.transact(
-        lambda tx: drafts.tap(tx, table.game, player, key, version, table.at(1))
+        lambda tx: tap_draft(tx, table.game, player, key, version, table.at(1))
     )
 
 
@@ -69,8 +70,10 @@ async def compose(match: Match, symbols: str, version: int) -> list[NoticeRef]:
     for symbol in symbols:
         draft = await tap(match, chars.index(symbol), version)
     assert draft is not None
-    ready = draft
-    await match.harness.store.transact(lambda tx: drafts.start_next_version(tx, ready))
+    game, player_id = draft.game, draft.player_id
+    await match.harness.store.transact(
+        lambda tx: edit_draft(tx, game, player_id, lambda each: each.start_next_version(symbols))
+    )
     return await match.guess(symbols, match.harness.tg.people[match.chat_id], message_id=draft.message_id)
 
 

@@ -9,14 +9,14 @@ from codemojex.outbound.messages import NOT_STARTED
 from codemojex.outbound.next_message import MAX_GROUP_SIZE, message_groups
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
-from codemojex.play.aids import drafts
-from codemojex.play.outbox import cards
+from codemojex.play.outbox import cards, draft_notices
+from codemojex.play.outbox.draft_notices import DraftEdit
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import write_many
 from codemojex.play.outbox.priority import Priority
 from tests.outbound.harness import Harness
 from tests.outbound.matches import Match, deliver_now, solo_match
-from tests.play.makers import NEAR
+from tests.play.makers import NEAR, tap_draft
 from tests.support.waiting import until
 
 
@@ -25,8 +25,8 @@ async def tap(match: Match, symbol: str, gap_s: float | None = None) -> None:
     game, player, now = match.table.game, next(iter(match.table.people.values())), match.harness.clock.now()
 
     def edit(tx):
-        drafts.tap(tx, game, player, game.keyboard.chars.index(symbol), None, now)
-        cards.refresh_composer(tx, emq.mint, now, game.id, player.id, priority=Priority.DRAFT, gap_s=gap_s)
+        tap_draft(tx, game, player, game.keyboard.chars.index(symbol), None, now)
+        draft_notices.request(tx, emq.mint, now, {(game.id, player.id): DraftEdit(gap_s=gap_s)})
 
     await match.harness.store.transact(edit)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 import random
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, date, datetime, timedelta
 from typing import Any
@@ -15,6 +15,8 @@ from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.game.streaks import Run
 from codemojex.play.admission.guesses import Guesses, Limits, Receipt, Source
+from codemojex.play.aids import draft_edits
+from codemojex.play.aids.draft_edits import Draft
 from codemojex.play.daily import daily, streaks
 from codemojex.play.daily.streaks import Finish
 from codemojex.play.lifecycle import scores, settlement, votes
@@ -25,6 +27,7 @@ from codemojex.play.rooms.games import GameOptions, GameView
 from codemojex.play.rooms.rooms import ChatRef, Room
 from codemojex.store import schema
 from codemojex.store.engine import Store
+from codemojex.store.locks import lock_player
 from tests.support.statements import rows
 
 T0 = datetime(2026, 12, 1, 12, tzinfo=UTC)
@@ -225,3 +228,19 @@ async def composer(store: Store, game_id: int, player_id: int) -> int:
         return tx.execute(schema.cards.insert().values(values)).inserted_primary_key[0]
 
     return await store.transact(write)
+
+
+def edit_draft(tx: Connection, game: GameView, player_id: int, change: Callable[[Draft], object]) -> Draft:
+    """Lock a player, apply ``change`` to their draft, and store it."""
+    lock_player(tx, player_id)
+    [draft] = draft_edits.load(tx, {game.id: game}, [(game.id, player_id)]).values()
+    change(draft)
+    draft_edits.save(tx, [draft])
+    return draft
+
+
+def tap_draft(
+    tx: Connection, game: GameView, player: Player, key: draft_edits.Key, version: int | None, now: datetime
+) -> Draft:
+    """Tap one key of a player's draft."""
+    return edit_draft(tx, game, player.id, lambda draft: draft.tap(key, version, now))

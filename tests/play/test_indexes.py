@@ -22,7 +22,8 @@ from codemojex.play.aids import drafts, hints
 from codemojex.play.daily import daily, reminders, streaks, unsettled
 from codemojex.play.friends import rivalries
 from codemojex.play.lifecycle import settlement
-from codemojex.play.outbox import addressees, once, outbox, unreadable
+from codemojex.play.outbox import addressees, draft_notices, once, outbox, unreadable
+from codemojex.play.outbox.draft_notices import DraftEdit
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.people import players, preferences
 from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
@@ -49,11 +50,13 @@ from tests.play.makers import (
     NONCE,
     SECRET,
     T0,
+    edit_draft,
     finish_days,
     friends_room,
     mint,
     open_table,
     puzzle,
+    tap_draft,
 )
 
 STRANGER = 5_000_000_999
@@ -142,8 +145,10 @@ async def _player(table):
     def play(tx):
         drafts.pin(tx, game, ada, 1, SECRET[0], now)
         drafts.unpin(tx, game, ada, 1)
-        drafts.tap(tx, game, ada, 0, None, now)
-        drafts.start_next_version(tx, drafts.draft_of(tx, game.id, ADA.id))
+        tap_draft(tx, game, ada, 0, None, now)
+        edit_draft(tx, game, ADA.id, lambda draft: draft.start_next_version(NEAR))
+        draft_notices.request(tx, mint, now, {(game.id, ADA.id): DraftEdit()})
+        hints.group_results(tx, [game])
         hints.ask(tx, game, ada, now)
         boards.board(tx, game.id, BO.id)
 

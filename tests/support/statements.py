@@ -12,6 +12,7 @@ from sqlalchemy import event, select
 
 from codemojex.store.engine import Store
 from codemojex.store.postgres_connection import _Connection
+from codemojex.store.schema import metadata
 
 
 @contextmanager
@@ -63,3 +64,26 @@ async def rows(store: Store, table: SqlTable, **where: Any) -> list[Any]:
         return list(tx.execute(query))
 
     return await store.read(read)
+
+
+Tables = dict[str, list[dict[str, Any]]]
+
+
+async def dump_tables(store: Store) -> Tables:
+    """Return every row, by table name."""
+    return {
+        table.name: [row._asdict() for row in await rows(store, table)] for table in metadata.sorted_tables
+    }
+
+
+async def restore_tables(store: Store, tables: Tables) -> None:
+    """Replace every row with those from `dump_tables`."""
+
+    def write(tx):
+        for table in reversed(metadata.sorted_tables):
+            tx.execute(table.delete())
+        for table in metadata.sorted_tables:
+            if tables[table.name]:
+                tx.execute(table.insert(), tables[table.name])
+
+    await store.transact(write)

@@ -42,6 +42,7 @@ _INTEGER = re.compile(r"0*([0-9]{1,4})")
     players_only=True,
     admins=AdminLookup.IF_RESTRICTED,
     completions={"": (tuple(Level), tuple(Mode), tuple(THEMES))},
+    pipelined=lambda arguments: INSTEAD not in arguments,  # giving up a duel involves the rival
 )
 def new(turn: Turn) -> None:
     """Start a game with the given options. With ``?``, offer the levels and modes instead.

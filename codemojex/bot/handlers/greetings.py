@@ -50,7 +50,12 @@ def _start_cost(payload: str) -> Sequence[RateLimitKind]:
     return join.cost if has_code(payload) else chats.register.cost
 
 
-@command("start", menu=Menu.HIDDEN, in_groups=_greet_group, cost=_start_cost)
+def _involves_nobody_else(arguments: Sequence[str]) -> bool:
+    target = parse_app_target(arguments[0]) if arguments else None
+    return not arguments or (target is not None and target.kind in ("daily", "solo"))
+
+
+@command("start", menu=Menu.HIDDEN, in_groups=_greet_group, cost=_start_cost, pipelined=_involves_nobody_else)
 def start(turn: Turn) -> None:
     """Greet the player, or follow the deep link that they opened."""
     payload = turn.args[0] if turn.args else ""
@@ -85,7 +90,7 @@ def follow_link(turn: Turn, payload: str) -> None:
             turn.reply(greeting, turn.texts.start_buttons())
 
 
-@command("help", menu=Menu.EVERYWHERE, order=210, senders=ANYONE)
+@command("help", menu=Menu.EVERYWHERE, order=210, senders=ANYONE, pipelined=True)
 def help_(turn: Turn) -> None:
     """Show a page of the help, by default how to play."""
     word = turn.words[0] if turn.args else ""

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import update_wrapper
 from typing import Concatenate, Generic, ParamSpec, Protocol, TypeVar
 
-from codemojex.game.refusals import NotYourGame, PrivateOnly
+from codemojex.game.refusals import PrivateOnly
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 
@@ -33,17 +33,11 @@ class Action(Generic[P, R]):
         """Check access, then call the wrapped function.
 
         Raises:
-            UnderMaintenance, Banned: see `Session.check_access`.
-            NotYourGame: the actor is in another person's private chat.
+            UnderMaintenance, Banned, NotYourGame: see `Context.check_access`.
             PrivateOnly: the action is not available in groups.
         """
-        actor = ctx.actor
-        ctx.session.check_access(
-            actor.id, private=actor.private, open_to_banned=self.open_to_banned, in_app=actor.in_app
-        )
-        if actor.private and actor.chat.id != actor.id:
-            raise NotYourGame
-        if self.private_only and not actor.private:
+        ctx.check_access(open_to_banned=self.open_to_banned)
+        if self.private_only and not ctx.actor.private:
             raise PrivateOnly
         try:
             return self.apply(ctx, *args, **kwargs)

@@ -12,7 +12,7 @@ from codemojex.play.rooms import rooms
 from codemojex.store import monitor_state
 
 
-@action(private_only=True)
+@action(private_only=True, keeps_cache=True)
 def register(ctx: Context) -> None:
     """Store the player and their private chat, so that hints and the coach can reach them."""
     ctx.register()

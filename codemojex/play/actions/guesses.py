@@ -137,14 +137,6 @@ def submit_overheard(ctx: Context, message: TypedText) -> SubmittedGuess | None:
     return _submit(ctx, replace(message, text=code))
 
 
-def admit(ctx: Context, game: GameView, symbols: tuple[str, ...], source: Source) -> SubmittedGuess:
-    """Pass a guess to `Guesses.submit`, and enqueue it after the commit. The caller has checked permission."""
-    receipt = ctx.session.guesses.submit(game, ctx.player_in(game), symbols, source)
-    if not receipt.duplicate:
-        ctx.effects.guesses.append(receipt.item)
-    return SubmittedGuess(symbols, receipt)
-
-
 def _submit(ctx: Context, message: TypedText, game_id: int | None = None) -> SubmittedGuess:
     if message.forwarded:
         raise Forwarded
@@ -156,7 +148,10 @@ def _submit(ctx: Context, message: TypedText, game_id: int | None = None) -> Sub
     pins = ctx.pinned(game)
     symbols = read_guess(_as_emojis(message, game, pins), pins, game.keyboard)
     source = Source(ctx.actor.chat.id, message.message_id, ctx.at, thread_id, message.update_id)
-    return admit(ctx, game, symbols, source)
+    receipt = ctx.session.guesses.submit(game, ctx.player_in(game), symbols, source)
+    if not receipt.duplicate:
+        ctx.effects.guesses.append(receipt.item)
+    return SubmittedGuess(symbols, receipt)
 
 
 def _parse_words(message: TypedText, game: GameView, pins: Slots) -> Reading:

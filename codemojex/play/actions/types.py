@@ -4,8 +4,6 @@ Front ends import them from here, because the modules that define them also writ
 """
 
 from codemojex.game.calendar import MAX_MINUTES, MIN_MINUTES
-from codemojex.play.aids.drafts import Key as DraftKey
-from codemojex.play.aids.drafts import Remove
 from codemojex.play.context import Actor
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.context.session import Session
@@ -33,7 +31,6 @@ __all__ = [
     "Actor",
     "ChatRef",
     "Contact",
-    "DraftKey",
     "GameOptions",
     "InlineAnswer",
     "Key",
@@ -42,7 +39,6 @@ __all__ = [
     "Person",
     "Presence",
     "RateLimitKind",
-    "Remove",
     "RequestKind",
     "RequestedOptions",
     "Session",

@@ -11,8 +11,6 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from enum import Enum, auto
-from functools import cache
-from typing import Any
 
 from sqlalchemy import Connection, bindparam, literal, select, update
 
@@ -23,12 +21,12 @@ from codemojex.play.admission.guesses import Guesses, Receipt, Source, Submissio
 from codemojex.play.admission.routing import Destination, Intent, classify_intent, destinations
 from codemojex.play.admission.senders import SenderState, senders
 from codemojex.play.people import pseudonyms
-from codemojex.play.people.players import Person, profile_of
+from codemojex.play.people.players import Person, upsert_all
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, chats, games, players, rooms
-from codemojex.store.statements import in_list, upsert
+from codemojex.store.statements import in_list
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,7 +141,7 @@ def submit_plain(
     people = {message.person.id: message.person for message, _ in readings}
     submissions = [each for _, each in readings if isinstance(each, Submission)]
     new_ids = {each.player_id for each in submissions} - snapshot.senders.keys()
-    _create_players(tx, [people[id] for id in sorted(new_ids)], now)  # players are locked before games
+    upsert_all(tx, [people[id] for id in new_ids], now)  # players are locked before games
     results = admission.submit_many(submissions) if submissions else []
     marked_ids: set[int] = set()  # saving a player's rate limit also sets `seen_at`
     if admission.limits.per_second > 0:
@@ -177,22 +175,6 @@ def _load_rooms(tx: Connection, chat_ids: Iterable[int], days: Collection[str]) 
     if days:
         rows += fetch(tx, _SELECT_DAILY_ROOMS, {"days": sorted(days)})
     return {row.day or row.chat_id: row for row in rows}
-
-
-def _create_players(tx: Connection, people: Collection[Person], now: datetime) -> None:
-    """Create the players who are sending their first guess."""
-    if people:
-        timestamps = {"created_at": now, "seen_at": now}
-        tx.execute(
-            _insert_players(tx.dialect.name),
-            [{"id": person.id, **profile_of(person), **timestamps} for person in people],
-        )
-
-
-@cache
-def _insert_players(dialect: str) -> Any:
-    """Build the INSERT for new players. It ignores conflicts, as another transaction may create the same player."""
-    return upsert(dialect, players).on_conflict_do_nothing()
 
 
 def _rooms_with_games_query() -> AnySelect:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from random import Random
@@ -21,7 +21,9 @@ from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
 from codemojex.store.locks import lock_game
 from codemojex.store.predicates import is_published
+from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, games, guesses, hints, rooms
+from codemojex.store.statements import in_list
 from codemojex.store.threads import compute_in_thread
 
 MAX_HINTS: Final = 2
@@ -32,6 +34,12 @@ _SELECT_HINTS: Final = (
     .where(hints.c.game_id == bindparam("game"), hints.c.player_id == bindparam("player"))
     .order_by(hints.c.number)
 )
+_SELECT_VISIBLE: Final = select(*guesses.c["game_id", "symbols", "points", "exact", "misplaced"]).where(
+    guesses.c.points.is_not(None), ~guesses.c.late, is_published()
+)
+_SELECT_GROUP_RESULTS: Final = _SELECT_VISIBLE.where(
+    in_list(guesses.c.game_id, "games"), guesses.c.ordinal <= MAX_CLUES
+).order_by(guesses.c.game_id, guesses.c.ordinal)
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,12 +103,15 @@ def revealed_symbols(tx: Connection, game_id: int, player_id: int) -> list[Revea
     return [RevealedSymbol(*row) for row in tx.execute(_SELECT_HINTS, {"game": game_id, "player": player_id})]
 
 
-def visible_results(tx: Connection, game: GameView, player_id: int) -> list[VisibleResult]:
-    """Return the results that a player can see, oldest first: their own, or everyone's in a group."""
-    return [
-        (row.symbols, feedback(game.mode, row.points, row.exact, row.misplaced))
-        for row in sorted(_visible_guesses(tx, game, player_id), key=lambda row: row.ordinal)
-    ]
+def group_results(tx: Connection, group_games: Collection[GameView]) -> dict[int, list[VisibleResult]]:
+    """Return the results on each group's board, oldest first, by game id, in at most one statement."""
+    modes = {game.id: game.mode for game in group_games}
+    results: dict[int, list[VisibleResult]] = {id: [] for id in modes}
+    for row in fetch(tx, _SELECT_GROUP_RESULTS, {"games": modes.keys()}) if modes else ():
+        results[row.game_id].append(
+            (row.symbols, feedback(modes[row.game_id], row.points, row.exact, row.misplaced))
+        )
+    return results
 
 
 def hint_columns(game_id: ColumnElement[int], player_id: ColumnElement[int]) -> list[Label[Any]]:
@@ -146,7 +157,7 @@ def _count_guesses(tx: Connection, game_id: int, player_id: int) -> int:
 
 
 def _visible_clues(tx: Connection, game: GameView, player_id: int) -> list[Clue]:
-    """Return the `visible_results` in the form that the search for codes takes."""
+    """Return the results that a player can see: their own, or everyone's in a group."""
     answer_type = game.mode.spec.coach
     if answer_type is None:
         return []
@@ -157,9 +168,7 @@ def _visible_clues(tx: Connection, game: GameView, player_id: int) -> list[Clue]
 
 
 def _visible_guesses(tx: Connection, game: GameView, player_id: int) -> Sequence[AnyRow]:
-    query = select(*guesses.c["ordinal", "symbols", "points", "exact", "misplaced"]).where(
-        guesses.c.game_id == game.id, guesses.c.points.is_not(None), ~guesses.c.late, is_published()
-    )
+    query = _SELECT_VISIBLE.where(guesses.c.game_id == game.id)
     room_kind = tx.execute(select(rooms.c.kind).where(rooms.c.id == game.room_id)).scalar_one()
     if room_kind not in (RoomKind.GROUP, RoomKind.TOPIC):
         query = query.where(guesses.c.player_id == player_id)

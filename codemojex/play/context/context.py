@@ -28,7 +28,6 @@ from codemojex.play.daily import daily
 from codemojex.play.outbox import cards, outbox
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import NoticeRef
-from codemojex.play.outbox.priority import Priority
 from codemojex.play.people import players, pseudonyms
 from codemojex.play.people.players import Person, Player
 from codemojex.play.rooms import games, members, rooms
@@ -73,6 +72,20 @@ class Context:
         """The day of the request in DAILY_TZ, as YYYY-MM-DD."""
         return local_day(self.at, self.rules.tz)
 
+    def check_access(self, *, open_to_banned: bool = False) -> None:
+        """Refuse an actor who may not use the game now, or not from this chat.
+
+        Raises:
+            UnderMaintenance, Banned: see `Session.check_access`.
+            NotYourGame: the actor is in another person's private chat.
+        """
+        actor = self.actor
+        self.session.check_access(
+            actor.id, private=actor.private, open_to_banned=open_to_banned, in_app=actor.in_app
+        )
+        if actor.private and actor.chat.id != actor.id:
+            raise NotYourGame
+
     def current_day(self) -> str:
         """Return `today`, or in the grace period yesterday if the player is still in that daily, finished or not."""
         return daily.current_day(self.tx, self.actor.id, self.at, self.rules.tz)
@@ -97,7 +110,7 @@ class Context:
             return player
         player = players.upsert_player(self.tx, self._person(), self.now, private=self._proves_reachable)
         if player.created_at == self.now:
-            pseudonyms.restore_progress(self.tx, player.id, self.rules.mark(player.id), self.now)
+            pseudonyms.restore_progress(self.tx, {self.rules.mark(player.id): player.id}, self.now)
         return self._cache_player(player)
 
     def find_player(self) -> Player | None:
@@ -221,9 +234,18 @@ class Context:
         if game is None:
             raise NoSuchGame
         room = rooms.room(self.tx, game.room_id)
-        if room is None or not self._may_play_in(room):
+        is_friends_room = room is not None and room.kind is RoomKind.LINK and self.actor.private
+        joined_room_ids = members.joined_room_ids(self.tx, [self.actor.id] if is_friends_room else [])
+        if room is None or not self.may_play_in(room, joined_room_ids.get(self.actor.id)):
             raise NotYourGame
         return game, room
+
+    def may_play_in(self, room: Room, joined_room_id: int | None) -> bool:
+        """Return whether the actor may play a room's games from their chat, given the friends' room they are in."""
+        actor, is_member = self.actor, room.id == joined_room_id
+        return may_use_game(
+            room.kind, room.chat_id, chat_ids=[actor.chat.id], private=actor.private, is_member=is_member
+        )
 
     def pinned(self, game: GameView) -> Slots:
         """Return the player's pins in an open game."""
@@ -269,14 +291,12 @@ class Context:
             )
         )
 
-    def redraw(self, game: GameView, priority: Priority = Priority.REPLY, gap_s: float | None = None) -> None:
+    def redraw(self, game: GameView) -> None:
         """Update the actor's card in place. Does nothing in the Mini App or in a group, where the card is shared."""
         actor = self.actor
         if actor.private and not actor.in_app:
             self.announce(
-                cards.refresh_composer(
-                    self.tx, self.rules.mint, self.now, game.id, actor.id, actor.thread_id, priority, gap_s
-                )
+                cards.refresh_composer(self.tx, self.rules.mint, self.now, game.id, actor.id, actor.thread_id)
             )
 
     @property
@@ -309,16 +329,6 @@ class Context:
         """
         if not rooms.has_private_chat(self.tx, self.actor.id):
             players.mark_unreachable(self.tx, self.actor.id, self.now)
-
-    def _may_play_in(self, room: Room) -> bool:
-        actor = self.actor
-        joined_room = (
-            members.joined_room(self.tx, actor.id) if actor.private and room.kind is RoomKind.LINK else None
-        )
-        is_member = joined_room is not None and joined_room.id == room.id
-        return may_use_game(
-            room.kind, room.chat_id, chat_ids=[actor.chat.id], private=actor.private, is_member=is_member
-        )
 
     def _sender(self) -> SenderState:
         cache, player_id = self._cache, self.actor.id

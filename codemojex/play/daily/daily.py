@@ -61,22 +61,21 @@ def get_or_open(
         DayOver: the request arrived after its day had closed.
     """
     day = local_day(at, tz)
+    game = games_.find_open_daily(tx, day)
+    if game is not None:
+        return game
     room = room_of(tx, day)
     if room is None:
         if daily_closes_at(day, tz) <= now:
             raise DayOver(day)
         room = _create_room(tx, day, now)
-    game = games_.find_open_game(tx, room)
-    if game is not None:
-        return game
     if games_.last_closed_game(tx, room) is not None:
         raise DayOver(day)
     options = GameOptions(level_of(day), Mode.PEGS, theme_of(day))
     try:
         return games_.open_game(tx, room, opener, options, now, rng, nonce, Limits())
     except GameRunning:
-        # The room's lock keeps other transactions out, but not a request that is pipelined with this one.
-        return get_or_open(tx, at, tz, now, rng, nonce, opener)
+        return get_or_open(tx, at, tz, now, rng, nonce, opener)  # another request has just opened it
 
 
 def level_of(day: str) -> Level:

@@ -54,6 +54,11 @@ class Tap(NamedTuple):
     version: int | None
     removes: bool = False
 
+    @property
+    def is_draft_key(self) -> bool:
+        """Whether the button edits or submits the player's draft."""
+        return self.key not in (ButtonAction.PAGE, ButtonAction.HINT)
+
 
 @dataclass(frozen=True, slots=True)
 class CallbackAnswer:

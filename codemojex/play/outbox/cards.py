@@ -22,10 +22,12 @@ from sqlalchemy import (
     delete,
     false,
     func,
+    literal,
     literal_column,
     or_,
     select,
     text,
+    true,
     update,
 )
 
@@ -45,8 +47,8 @@ from codemojex.play.outbox.payloads import CardUpdate
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.predicates import any_row
 from codemojex.store.records import fetch
-from codemojex.store.schema import AnyRow, AnySelect, TelegramId, cards, guesses, notices
-from codemojex.store.statements import in_list, pair_in_list_by_index, upsert
+from codemojex.store.schema import AnyRow, AnySelect, RowId, TelegramId, cards, guesses, notices
+from codemojex.store.statements import in_list, pair_in_list_by_index, rows_from_json, upsert
 
 # Notice data that requests sending the card as a new message, which replaces its current message.
 REPOST: CardUpdate = {"anew": True}
@@ -56,7 +58,7 @@ DELETED_POST = -1
 """The `Card.topic` of a daily post that the group has deleted. Unlike a board, it is sent again only on request."""
 
 # This must match the condition of uq_notices_card_waiting exactly, or the database will not use that index.
-_NEVER_SENT_SQL = "card_id IS NOT NULL AND sent_at IS NULL AND failure IS NULL AND sends = 0"
+NEVER_SENT_SQL = "card_id IS NOT NULL AND sent_at IS NULL AND failure IS NULL AND sends = 0"
 
 
 class CardKind(StrEnum):
@@ -150,24 +152,19 @@ def was_sent(tx: Connection, game_id: int, player_id: int) -> bool:
 
 
 def refresh_composer(
-    tx: Connection,
-    mint: Mint,
-    now: datetime,
-    game_id: int,
-    player_id: int,
-    topic: int = 0,
-    priority: Priority = Priority.REPLY,
-    gap_s: float | None = None,
+    tx: Connection, mint: Mint, now: datetime, game_id: int, player_id: int, topic: int = 0
 ) -> NoticeRef | None:
-    """Request an in-place update of a composer for its player. If its message is gone, it is sent to ``topic``.
-
-    Args:
-        gap_s: for a draft edit, the time since the player's previous tap, if that shows their pace.
-    """
+    """Request an in-place update of a composer for its player. If its message is gone, it is sent to ``topic``."""
     targets = [_get_or_create_composer(tx, game_id, player_id, topic)]
-    refs = _write_notices(tx, mint, now, targets, priority=priority)
-    refs += _replace_draft_edits(tx, now, targets, {} if gap_s is None else {"gap_s": gap_s}, priority)
+    refs = _write_notices(tx, mint, now, targets) + _replace_draft_edits(tx, now, targets, {})
     return refs[0] if refs else None
+
+
+def get_or_create_composers(tx: Connection, seats: Collection[tuple[int, int]]) -> dict[tuple[int, int], int]:
+    """Lock or create the composer of each (game id, player id), in chat order, and return their ids."""
+    rows = [{"game": game, "player": player} for game, player in sorted(seats, key=lambda seat: seat[::-1])]
+    composers = tx.execute(_upsert_composers(tx.dialect.name), {"seats": rows})
+    return {(game_id, player_id): id for id, game_id, player_id in composers}
 
 
 def refresh(
@@ -233,7 +230,7 @@ def show_page(
     """
     chat_cards = [card for card in _cards_for_games(tx, [game_id]) if card.chat_id == chat_id]
     refs = _write_notices(tx, mint, now, chat_cards, {"page": page})
-    return refs + _replace_draft_edits(tx, now, chat_cards, {"page": page}, Priority.REPLY)
+    return refs + _replace_draft_edits(tx, now, chat_cards, {"page": page})
 
 
 def retire(tx: Connection, mint: Mint, now: datetime, game_ids: Collection[int]) -> list[NoticeRef]:
@@ -331,15 +328,12 @@ def _write_notices(
 
 
 def _replace_draft_edits(
-    tx: Connection, now: datetime, targets: Sequence[Card], data: CardUpdate, priority: Priority
+    tx: Connection, now: datetime, targets: Sequence[Card], data: CardUpdate
 ) -> list[NoticeRef]:
-    """Turn the pending draft edits of these cards into the player's latest request, and return them.
-
-    A draft edit is timed from its creation, so a tap postpones it. Any other request must not wait with it.
-    """
-    values = {"created_at": now, "data": dump_data(data), "priority": priority.value}
+    """Turn the pending draft edits of these cards into replies, which do not wait for a pause, and return them."""
+    values = {"created_at": now, "data": dump_data(data), "priority": Priority.REPLY.value}
     rows = tx.execute(_UPDATE_DRAFT_EDITS, {"cards": [card.id for card in targets], **values})
-    return [NoticeRef(row.id, row.chat_id, priority) for row in rows]
+    return [NoticeRef(row.id, row.chat_id) for row in rows]
 
 
 def _repost(
@@ -398,10 +392,10 @@ _SELECT_BY_GAME_AND_PLAYER = (
 _SELECT_BY_IDS = select(cards).where(in_list(cards.c.id, "ids")).order_by(cards.c.chat_id, cards.c.id)
 # The weakest lock is enough: it only keeps a card from being deleted with its player.
 _HOLD_SHOWN_BY_IDS = _SELECT_BY_IDS.where(~_IS_RESERVED).with_for_update(of=cards, read=True, key_share=True)
-_DELETE_UNSENT_NOTICES = delete(notices).where(in_list(notices.c.card_id, "cards"), text(_NEVER_SENT_SQL))
+_DELETE_UNSENT_NOTICES = delete(notices).where(in_list(notices.c.card_id, "cards"), text(NEVER_SENT_SQL))
 _UPDATE_DRAFT_EDITS = (
     update(notices)
-    .where(in_list(notices.c.card_id, "cards"), text(_NEVER_SENT_SQL))
+    .where(in_list(notices.c.card_id, "cards"), text(NEVER_SENT_SQL))
     .where(notices.c.priority == Priority.DRAFT.value)
     .returning(notices.c.id, notices.c.chat_id)
 )
@@ -409,10 +403,27 @@ _UPDATE_DRAFT_EDITS = (
 
 @cache
 def _upsert_card(dialect: str) -> Any:
-    insert = upsert(dialect, cards)
-    no_change = {"kind": insert.excluded.kind}
+    return _keep_existing_card(upsert(dialect, cards)).returning(cards)
+
+
+@cache
+def _upsert_composers(dialect: str) -> Any:
+    seat = rows_from_json(dialect, "seats", game=RowId, player=TelegramId())
+    row = {
+        "kind": literal(CardKind.COMPOSER.value),
+        "chat_id": seat["player"],
+        "game_id": seat["game"],
+        "player_id": seat["player"],
+    }
+    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
+    insert = upsert(dialect, cards).from_select(list(row), select(*row.values()).where(true()))
+    return _keep_existing_card(insert).returning(cards.c.id, cards.c.game_id, cards.c.player_id)
+
+
+def _keep_existing_card(insert: Any) -> Any:
+    """Make an INSERT lock and return a card that already exists, by updating it without a change."""
     key = ["kind", "chat_id", "thread_id", "game_id"]
-    return insert.on_conflict_do_update(index_elements=key, set_=no_change).returning(cards)
+    return insert.on_conflict_do_update(index_elements=key, set_={"kind": insert.excluded.kind})
 
 
 @cache
@@ -428,7 +439,7 @@ def upsert_notice(dialect: str, *, replace_data: bool = False) -> Any:
     # The card's content has changed, so reset ``unreadable_by`` to let a sender try rendering it again.
     values = {"unreadable_by": literal_column("0"), **replacements}
     statement = insert.on_conflict_do_update(
-        index_elements=["card_id"], index_where=text(_NEVER_SENT_SQL), set_=values
+        index_elements=["card_id"], index_where=text(NEVER_SENT_SQL), set_=values
     )
     return statement.returning(notices.c.id)
 

@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass
 from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, bindparam, null, select, update
+from sqlalchemy import Connection, bindparam, null, select, true, update
 
-from codemojex.store.schema import players
-from codemojex.store.statements import upsert
+from codemojex.store.records import fetch
+from codemojex.store.schema import AnyRow, UtcDateTime, players
+from codemojex.store.statements import in_list, rows_from_json, upsert
 
 _PROFILE_COLUMNS = ("first_name", "last_name", "username", "language", "seen_at")
 
@@ -92,6 +94,20 @@ def update_player(tx: Connection, person: Person, now: datetime, *, private: boo
     return None if row is None else Player(id=person.id, **row._mapping, **profile)
 
 
+def upsert_all(tx: Connection, people: Collection[Person], now: datetime) -> None:
+    """Create or update the players for different people, in id order and in one statement."""
+    if people:
+        rows = [
+            {"id": person.id, **profile_of(person)} for person in sorted(people, key=lambda each: each.id)
+        ]
+        tx.execute(_upsert_players(tx.dialect.name), {"people": rows, "now": now})
+
+
+def lock_all(tx: Connection, ids: Collection[int]) -> dict[int, AnyRow]:
+    """Lock the stored players among ``ids`` in id order. Return their ``settings`` and ``unreachable``, by id."""
+    return {row.id: row for row in fetch(tx, _LOCK_PLAYERS, {"players": ids})}
+
+
 def known_player(tx: Connection, player_id: int) -> Player | None:
     """Return a stored player, or None."""
     row = tx.execute(_SELECT_PLAYER, {"player": player_id}).one_or_none()
@@ -108,11 +124,20 @@ def mark_unreachable(tx: Connection, player_id: int, now: datetime) -> None:
     tx.execute(_MARK_UNREACHABLE, {"player": player_id, "now": now})
 
 
-def mark_reachable(tx: Connection, player_id: int) -> None:
-    """Record that the bot may send a player private messages. An unknown id is ignored."""
-    tx.execute(update(players).where(players.c.id == player_id).values(unreachable_at=None))
+def mark_reachable(tx: Connection, *player_ids: int) -> None:
+    """Record that the bot may send these players private messages. An unknown id is ignored."""
+    if player_ids:
+        tx.execute(_MARK_REACHABLE, {"players": player_ids})
 
 
+_IS_LISTED = in_list(players.c.id, "players")
+_LOCK_PLAYERS = (
+    select(players.c.id, players.c.settings, players.c.unreachable_at.is_not(None).label("unreachable"))
+    .where(_IS_LISTED)
+    .order_by(players.c.id)
+    .with_for_update(key_share=True)
+)
+_MARK_REACHABLE = update(players).where(_IS_LISTED).values(unreachable_at=null())
 _RETURNED_COLUMNS = players.c.created_at, players.c.mode, players.c.daily
 _UPDATE_PLAYER = update(players).where(players.c.id == bindparam("player")).returning(*_RETURNED_COLUMNS)
 _MARK_UNREACHABLE = (
@@ -131,6 +156,17 @@ def _upsert_player(dialect: str, private: bool) -> Any:
         changes["unreachable_at"] = null()
     statement = statement.on_conflict_do_update(index_elements=["id"], set_=changes)
     return statement.returning(*_RETURNED_COLUMNS)
+
+
+@cache
+def _upsert_players(dialect: str) -> Any:
+    names = ("id", "first_name", "last_name", "username", "language")
+    row = rows_from_json(dialect, "people", **{name: players.c[name].type for name in names})
+    row |= dict.fromkeys(("created_at", "seen_at"), bindparam("now", type_=UtcDateTime))
+    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
+    statement = upsert(dialect, players).from_select(list(row), select(*row.values()).where(true()))
+    changes = {name: statement.excluded[name] for name in _PROFILE_COLUMNS}
+    return statement.on_conflict_do_update(index_elements=["id"], set_=changes)
 
 
 _SELECT_PLAYER = select(*(players.c[name] for name in Player.__dataclass_fields__)).where(

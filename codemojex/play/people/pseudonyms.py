@@ -10,14 +10,16 @@ from __future__ import annotations
 import hashlib
 import hmac
 import secrets
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 
-from sqlalchemy import Connection, bindparam, delete, exists, insert, select, union, update
+from sqlalchemy import Connection, delete, exists, insert, select, union, update
 
 from codemojex.store import changes
 from codemojex.store.locks import lock_games
 from codemojex.store.predicates import is_still_open
 from codemojex.store.schema import drafts, games, guesses, hints, pseudonyms, votes
+from codemojex.store.statements import in_list
 
 # Telegram's user and chat ids have at most 52 bits, so no real id is below this value.
 MIN_CHAT_ID = -(1 << 53)
@@ -58,11 +60,22 @@ def link_open_games(tx: Connection, player_id: int, pseudonym_id: int, mark: str
         tx.execute(insert(pseudonyms), links)
 
 
-def restore_progress(tx: Connection, player_id: int, mark: str, now: datetime) -> None:
-    """Restore a returning player's guesses, hints, votes and drafts in games that are still open."""
-    game_ids = list(tx.execute(_SELECT_GAMES_BY_MARK, {"mark": mark}).scalars())
-    if not game_ids:
-        return
+def restore_progress(tx: Connection, new_players: Mapping[str, int], now: datetime) -> None:
+    """Give returning players their guesses, hints, votes and drafts in games that are still open.
+
+    Args:
+        new_players: the ids of the players who have just been registered, by their marks.
+    """
+    game_ids: dict[str, list[int]] = {}
+    for game_id, mark in (
+        tx.execute(_SELECT_GAMES_BY_MARKS, {"marks": new_players.keys()}) if new_players else ()
+    ):
+        game_ids.setdefault(mark, []).append(game_id)
+    for mark in sorted(game_ids):
+        _restore(tx, new_players[mark], mark, game_ids[mark], now)
+
+
+def _restore(tx: Connection, player_id: int, mark: str, game_ids: Sequence[int], now: datetime) -> None:
     lock_games(tx, game_ids, now)
     changes.note(tx, changes.player(player_id), *map(changes.game, game_ids))
     statement = delete(pseudonyms).where(pseudonyms.c.mark == mark)
@@ -76,7 +89,7 @@ def restore_progress(tx: Connection, player_id: int, mark: str, now: datetime) -
 
 def has_progress(tx: Connection, mark: str) -> bool:
     """Return whether the forgotten player with this mark has restorable progress."""
-    return tx.execute(_SELECT_GAMES_BY_MARK, {"mark": mark}).first() is not None
+    return tx.execute(_SELECT_GAMES_BY_MARKS, {"marks": [mark]}).first() is not None
 
 
 def any_restorable_progress(tx: Connection) -> bool:
@@ -84,5 +97,7 @@ def any_restorable_progress(tx: Connection) -> bool:
     return bool(tx.execute(_SELECT_ANY_LINK).scalar_one())
 
 
-_SELECT_GAMES_BY_MARK = select(pseudonyms.c.game_id).where(pseudonyms.c.mark == bindparam("mark"))
+_SELECT_GAMES_BY_MARKS = select(pseudonyms.c.game_id, pseudonyms.c.mark).where(
+    in_list(pseudonyms.c.mark, "marks")
+)
 _SELECT_ANY_LINK = select(exists(select(pseudonyms.c.game_id)))

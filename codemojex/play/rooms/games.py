@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from enum import StrEnum
@@ -17,12 +18,14 @@ from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import BadMinutes, BadOption, GameRunning, GuessRefused
 from codemojex.game.secret import RandomSource, commitment, draw
 from codemojex.play.people.players import Player
-from codemojex.play.rooms.rooms import Room, RoomKind
+from codemojex.play.rooms.rooms import COLUMNS as ROOM_COLUMNS
+from codemojex.play.rooms.rooms import Room, RoomKind, as_room
 from codemojex.store import changes
 from codemojex.store.engine import TryAgain
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN
-from codemojex.store.schema import AnyRow, AnySelect, games, guesses
-from codemojex.store.statements import upsert
+from codemojex.store.records import fetch
+from codemojex.store.schema import AnyRow, AnySelect, games, guesses, rooms
+from codemojex.store.statements import in_list, upsert
 
 
 @dataclass(frozen=True, slots=True)
@@ -193,6 +196,11 @@ def find_open_game(tx: Connection, room: Room) -> GameView | None:
     return _fetch_one(tx, _SELECT_OPEN_GAME, {"room": room.id})
 
 
+def find_open_daily(tx: Connection, day: str) -> GameView | None:
+    """Return the daily of ``day`` if it is open, without its secret."""
+    return _fetch_one(tx, _SELECT_OPEN_DAILY, {"day": day})
+
+
 def unplayed_game_id(tx: Connection, room: Room) -> int | None:
     """Return the id of the room's open game if it has no guesses and is not a challenge."""
     return tx.execute(_SELECT_UNPLAYED_GAME_ID, {"room": room.id}).scalar_one_or_none()
@@ -220,6 +228,14 @@ def last_closed_game(tx: Connection, room: Room) -> GameView | None:
 def game(tx: Connection, game_id: int) -> GameView | None:
     """Return a game by id, with its secret only if it is closed."""
     return _fetch_one(tx, _SELECT_GAME, {"game": game_id}) if is_valid_id(game_id) else None
+
+
+def with_rooms(tx: Connection, game_ids: Collection[int]) -> tuple[dict[int, GameView], dict[int, Room]]:
+    """Return the games that exist among ``game_ids``, and their rooms, both by game id, in one statement."""
+    rows = fetch(tx, _SELECT_GAMES_WITH_ROOMS, {"games": [id for id in game_ids if is_valid_id(id)]})
+    return {row.id: as_view(row) for row in rows}, {
+        row.id: as_room(row._replace(id=row.room_id)) for row in rows
+    }
 
 
 def is_valid_id(game_id: int) -> bool:
@@ -286,6 +302,10 @@ COLUMNS = (
 _SELECT_GAMES = select(*COLUMNS)
 _SELECT_GAMES_IN_ROOM = _SELECT_GAMES.where(games.c.room_id == bindparam("room"))
 _SELECT_OPEN_GAME = _SELECT_GAMES_IN_ROOM.where(games.c.state == IS_OPEN)
+_SELECT_OPEN_DAILY = _SELECT_GAMES.where(
+    games.c.room_id == select(rooms.c.id).where(rooms.c.day == bindparam("day")).scalar_subquery(),
+    games.c.state == IS_OPEN,
+)
 _SELECT_LAST_CLOSED_GAME = (
     _SELECT_GAMES_IN_ROOM.where(games.c.state == IS_CLOSED).order_by(games.c.id.desc()).limit(1)
 )
@@ -301,6 +321,11 @@ _SELECT_NEXT_GAME_OPTIONS = (
     .order_by(games.c.id.desc())
     .limit(1)
 )
+_SELECT_GAMES_WITH_ROOMS = (
+    _SELECT_GAMES.add_columns(*(column for column in ROOM_COLUMNS if column is not rooms.c.id))
+    .join_from(games, rooms, rooms.c.id == games.c.room_id)
+    .where(in_list(games.c.id, "games"))
+)
 _SELECT_GAME = _SELECT_GAMES.where(games.c.id == bindparam("game"))
 
 
@@ -309,7 +334,7 @@ def _insert_game(dialect: str) -> Any:
     return upsert(dialect, games).on_conflict_do_nothing().returning(*COLUMNS)
 
 
-def _fetch_one(tx: Connection, query: AnySelect, params: dict[str, int]) -> GameView | None:
+def _fetch_one(tx: Connection, query: AnySelect, params: dict[str, object]) -> GameView | None:
     row = tx.execute(query, params).one_or_none()
     return None if row is None else as_view(row)
 

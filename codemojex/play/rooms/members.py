@@ -190,6 +190,12 @@ def joined_room(tx: Connection, player_id: int) -> Room | None:
     return None if row is None else as_room(row)
 
 
+def joined_room_ids(tx: Connection, player_ids: Collection[int]) -> dict[int, int]:
+    """Return the id of the friends' room that each of these players is in, if any, in at most one statement."""
+    rows = tx.execute(_SELECT_JOINED_ROOM_IDS, {"players": player_ids}) if player_ids else ()
+    return {row.player_id: row.room_id for row in rows}
+
+
 def membership(tx: Connection, player_id: int) -> Membership | None:
     """Return the friends' room that a player is in, with the facts that decide whether it is dormant."""
     row = tx.execute(_SELECT_MEMBERSHIP, {"player": player_id}).one_or_none()
@@ -237,6 +243,9 @@ _SELECT_CURRENT_MEMBERS = (
 _SELECT_FRIEND_ROOMS: AnySelect = select(*COLUMNS).where(rooms.c.kind == RoomKind.LINK)
 _SELECT_JOINED_ROOM = _SELECT_FRIEND_ROOMS.join(members, members.c.room_id == rooms.c.id).where(
     members.c.player_id == bindparam("player"), _IS_CURRENT_MEMBER
+)
+_SELECT_JOINED_ROOM_IDS = select(members.c.player_id, members.c.room_id).where(
+    in_list(members.c.player_id, "players"), _IS_CURRENT_MEMBER
 )
 _SELECT_MEMBERSHIP = _SELECT_JOINED_ROOM.add_columns(
     members.c.joined_at,

@@ -19,7 +19,7 @@ from codemojex.game.consistency import (
 from codemojex.game.hints import RevealedSymbol
 from codemojex.game.modes import Feedback
 from codemojex.game.pins import Slots, no_pins, with_hints
-from codemojex.play.aids.drafts import complete_draft, load_pins
+from codemojex.play.aids.drafts import complete_draft, load_many_pins
 from codemojex.play.aids.hints import hint_columns, hints_in_row
 from codemojex.play.friends.comparison import FriendToBeat, friends_to_beat
 from codemojex.play.lifecycle import votes
@@ -155,7 +155,7 @@ class CardView(NamedTuple):
 def card_views(tx: Connection, requested_cards: Collection[Card]) -> dict[int, CardView]:
     """Return the view of each card, by card id. Group cards are returned without their guesses.
 
-    The number of SQL statements does not depend on the number of cards, except for cards with pinned symbols.
+    The number of SQL statements does not depend on the number of cards.
     """
     rows = fetch(tx, _SELECT_CARD_ROWS, {"cards": [card.id for card in requested_cards]})
     games = {row.id: as_view(row) for row in rows}
@@ -168,6 +168,7 @@ def card_views(tx: Connection, requested_cards: Collection[Card]) -> dict[int, C
     vote_counts: Mapping[int, Vote] = (
         votes.count_votes(tx, open_group_game_ids) if open_group_game_ids else {}
     )
+    pinned = load_many_pins(tx, [(games[row.id], row.player_id) for row in rows if row.pins])
     views = {}
     for row in rows:
         game = games[row.id]
@@ -180,7 +181,7 @@ def card_views(tx: Connection, requested_cards: Collection[Card]) -> dict[int, C
             players=boards_by_game[game.id].rows if game.id in boards_by_game else (),
             draft=tuple(row.symbols or ()),
             version=row.version or 0,
-            pins=load_pins(tx, game, row.player_id) if row.pins else no_pins(game.places),
+            pins=pinned.get((game.id, row.player_id)) or no_pins(game.places),
             playing=game.is_playing(row.used, finished=row.solved),
             code=row.code,
             day=row.day,

@@ -27,8 +27,10 @@ from codemojex.game.refusals import (
 from codemojex.play import actions
 from codemojex.play.actions import coach, daily, friend_rooms, games, guesses, keyboard, privacy, settings
 from codemojex.play.actions.action import Action
+from codemojex.play.actions.action import action as as_action
 from codemojex.play.actions.guesses import TypedText
 from codemojex.play.context import Actor
+from codemojex.play.outbox.buttons import ButtonAction, Tap
 from codemojex.play.people import access
 from codemojex.play.privacy.requests import RequestKind
 from codemojex.store import schema
@@ -64,6 +66,12 @@ async def test_a_guess_is_admitted_once_and_dispatched_after_the_commit(runner, 
     assert [notice.chat_id for notice in dispatched.notices] == [ADA.id]  # the card
 
 
+@as_action()
+def _press_key(ctx, tap):
+    [refusal] = keyboard.press_keys(ctx.session, [keyboard.KeyPress(ctx, tap)])
+    raise refusal
+
+
 @pytest.mark.parametrize("kind", ["solo", "group", "friends"])
 async def test_a_guess_in_someone_elses_game_is_refused(runner, dispatched, kind):
     if kind == "friends":
@@ -74,8 +82,8 @@ async def test_a_guess_in_someone_elses_game_is_refused(runner, dispatched, kind
     for intruder in (BO, other_group, replace(BO, chat=ADA.chat)):
         for action, *args in (
             (guesses.submit, GUESS, game.id),
-            (keyboard.edit_draft, game.id, 0, None),
-            (keyboard.submit_draft, game.id, None),
+            (_press_key, Tap(game.id, 0, None)),
+            (_press_key, Tap(game.id, ButtonAction.SUBMIT, None)),
             (keyboard.turn_page, game.id, 1),
         ):
             with pytest.raises(NotYourGame):

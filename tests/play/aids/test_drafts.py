@@ -15,9 +15,9 @@ from codemojex.game.refusals import (
     WrongLengthWithPins,
 )
 from codemojex.play.admission.guesses import Guesses, Source
-from codemojex.play.aids import drafts
+from codemojex.play.aids import draft_edits, drafts
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, SECRET, group, mint, open_table
+from tests.play.makers import ADA, BO, SECRET, edit_draft, group, mint, open_table, tap_draft
 from tests.support.statements import rows
 
 pytestmark = pytest.mark.slow
@@ -26,7 +26,7 @@ pytestmark = pytest.mark.slow
 async def _tap(table, *keys, version=0, person=ADA, seconds=1):
     for key in keys:
         draft = await table.store.transact(
-            lambda tx, key=key: drafts.tap(
+            lambda tx, key=key: tap_draft(
                 tx, table.game, table.people[person.id], key, version, table.at(seconds)
             )
         )
@@ -37,11 +37,18 @@ async def _submit(table, version=0, person=ADA):
     """Submit the draft in one transaction, as the submit button does."""
 
     def submit(tx):
-        player = table.people[person.id]
-        symbols, draft = drafts.build_guess(tx, table.game, player, version)
-        source = Source(table.chat_of(person), draft.message_id, table.at(2))
-        receipt = Guesses(tx, table.at(2), mint, table.limits).submit(table.game, player, symbols, source)
-        return receipt, drafts.start_next_version(tx, draft)
+        receipts = []
+
+        def admit(draft):
+            symbols = draft.build_guess(version)
+            draft_edits.create_missing(tx, [draft])
+            source = Source(table.chat_of(person), draft.message_id, table.at(2))
+            guesses = Guesses(tx, table.at(2), mint, table.limits)
+            receipts.append(guesses.submit(table.game, table.people[person.id], symbols, source))
+            draft.start_next_version("".join(symbols))
+
+        draft = edit_draft(tx, table.game, person.id, admit)
+        return receipts[0], draft
 
     return await table.store.transact(submit)
 
@@ -49,8 +56,8 @@ async def _submit(table, version=0, person=ADA):
 async def test_taps_add_symbols_in_order(table):
     draft = await _tap(table, 2, 0, 1)
     assert draft.symbols == tuple("🍇🍎🍌")
-    assert draft == await table.store.read(lambda tx: drafts.draft_of(tx, table.game.id, ADA.id))
-    assert draft.version == 0
+    [row] = await rows(table.store, schema.drafts)
+    assert (row.id, row.symbols, row.version) == (draft.id, "🍇🍎🍌", 0)
 
 
 async def test_del_removes_the_last_symbol_and_clear_removes_all(table):
@@ -64,7 +71,7 @@ async def test_tap_ignores_a_repeated_or_seventh_symbol(table):
     assert (await _tap(table, 0, 0, 0)).symbols == ("🍎",)
     full = await _tap(table, 1, 2, 3, 4, 5)
     assert len(full.symbols) == 6
-    assert await _tap(table, 6, 0) == full
+    assert (await _tap(table, 6, 0)).symbols == full.symbols
 
 
 @pytest.mark.parametrize("key", [12, 99, -1])

@@ -12,7 +12,6 @@ from sqlalchemy import select
 
 from codemojex.audit import audit
 from codemojex.play.admission.guesses import Guesses, Source
-from codemojex.play.aids import drafts
 from codemojex.play.daily import daily
 from codemojex.play.outbox import kinds, outbox
 from codemojex.play.outbox.new_notice import NewNotice
@@ -40,6 +39,7 @@ from tests.play.makers import (  # fmt: skip
     T0,
     group,
     mint,
+    tap_draft,
 )
 from tests.play.privacy.subjects import ZED, populate
 from tests.support.statements import rows  # fmt: skip
@@ -183,13 +183,13 @@ async def test_draft_id_of_a_forgotten_player_is_not_reused(store):
     """A draft's id identifies its guesses, so a reused id would make a new guess look like a duplicate."""
     shared_game = await group(store, (ZED, BO))
     zeds = await shared_game.store.transact(
-        lambda tx: drafts.tap(tx, shared_game.game, shared_game.people[ZED.id], 0, None, T0)
+        lambda tx: tap_draft(tx, shared_game.game, shared_game.people[ZED.id], 0, None, T0)
     )
     await shared_game.guess(NEAR, ZED, message_id=zeds.message_id)
     await _forget(store)
 
     bos = await shared_game.store.transact(
-        lambda tx: drafts.tap(tx, shared_game.game, shared_game.people[BO.id], 0, None, T0)
+        lambda tx: tap_draft(tx, shared_game.game, shared_game.people[BO.id], 0, None, T0)
     )
 
     assert bos.message_id != zeds.message_id

@@ -1,0 +1,42 @@
+"""Divide a batch of updates into rounds, so that similar updates are processed together and related ones in order."""
+
+from __future__ import annotations
+
+from enum import IntEnum
+
+
+class Stage(IntEnum):
+    """The steps of a round, in the order in which they run."""
+
+    GUESSES = 0
+    """Plain typed guesses, which are submitted in a constant number of statements."""
+    KEYS = 1
+    """Taps that edit or submit a draft, which also take a constant number of statements."""
+    PIPELINED = 2
+    """Updates whose handlers share their round trips. They run in turns, so no two may be related."""
+    ALONE = 3
+    """All other updates, whose handlers run one after another."""
+    NEXT_ROUND = 4
+    """Updates that would overtake an earlier, related one in this round."""
+
+
+class Round:
+    """Gives each update a stage. Updates must be placed in the order in which they arrived."""
+
+    def __init__(self) -> None:
+        self._last_stages: dict[int, Stage] = {}
+
+    def place(self, stage: Stage, keys: frozenset[int], blocks: frozenset[int]) -> Stage:
+        """Return ``stage``, or a later one if the update has to wait for a related update.
+
+        Args:
+            keys: the ids of the update's sender and chats. Updates that share a key are related.
+            blocks: those of the keys whose later updates must not run in an earlier stage.
+        """
+        last_stage = max((self._last_stages.get(key, Stage.GUESSES) for key in keys), default=Stage.GUESSES)
+        if stage is Stage.PIPELINED and last_stage is Stage.ALONE:
+            stage = Stage.ALONE
+        elif last_stage > stage or last_stage is stage is Stage.PIPELINED:
+            stage, blocks = Stage.NEXT_ROUND, keys
+        self._last_stages |= dict.fromkeys(blocks, stage)
+        return stage

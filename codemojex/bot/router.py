@@ -1,0 +1,69 @@
+"""Choose the handler for an update, without any I/O."""
+
+from __future__ import annotations
+
+from datetime import datetime
+from enum import StrEnum
+from typing import Any, NamedTuple
+
+from telegram import Bot, Update
+
+from codemojex.bot.filters import Handler
+from codemojex.bot.handlers import command_table, handlers
+from codemojex.bot.raw_updates import (
+    RawUpdate,
+    as_typed_command,
+    check_ids,
+    command_name,
+    kind_of,
+    pressed_command,
+    text_of,
+)
+
+
+class UpdateOutcome(StrEnum):
+    """What happened to an update; stored in the `updates` table."""
+
+    HANDLED = "handled"
+    REFUSED = "refused"
+    DUPLICATE = "duplicate"
+    IGNORED = "ignored"
+    UNKNOWN = "unknown"
+    POISON = "poison"
+    WAITING = "waiting"
+
+
+class Match(NamedTuple):
+    """A parsed update, its handler, and the result of the handler's ``check_update``."""
+
+    update: Update
+    handler: Handler
+    check_result: Any
+
+
+class Router:
+    """Selects the handler for an update."""
+
+    def __init__(self, bot: Bot) -> None:
+        self.menu = command_table().listed()
+        self._bot = bot
+        self._handlers = handlers()
+
+    def match(self, raw: RawUpdate, now: datetime) -> Match | UpdateOutcome:
+        """Return the first handler that matches, or the update's outcome if none does."""
+        check_ids(raw)
+        update = Update.de_json(as_typed_command(raw, now), self._bot)
+        for handler in self._handlers:
+            check_result = handler.check_update(update)
+            if check_result is not None and check_result is not False:
+                return Match(update, handler, check_result)
+        is_known_type = any(getattr(update, name) is not None for name in Update.ALL_TYPES)
+        return UpdateOutcome.IGNORED if is_known_type else UpdateOutcome.UNKNOWN
+
+
+def can_be_pipelined(raw: RawUpdate) -> bool:
+    """Return whether an update's handler may run in turns with those of other people and chats; see `command`."""
+    if text := text_of(raw) or pressed_command(raw):
+        command = command_table().find(command_name(raw))
+        return command is not None and command.is_pipelined(text.split()[1:])
+    return kind_of(raw) in ("callback_query", "inline_query")  # a hint, a page of a card, or results to share
