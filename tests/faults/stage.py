@@ -35,6 +35,7 @@ class Stage:
 
     Attributes:
         settings: environment variables for every process, which override the stage's defaults.
+        own_settings: further variables for single processes, by actor name.
         kills, cuts: the numbers of processes or servers killed, and of connections cut, so far.
     """
 
@@ -43,6 +44,7 @@ class Stage:
     server: ServerProcess
     queue: str
     settings: dict[str, str] = field(default_factory=dict)
+    own_settings: dict[str, dict[str, str]] = field(default_factory=dict)
     workers: int = 1
     bots: int = 1
     kills: int = 0
@@ -224,6 +226,7 @@ class Stage:
             **self.settings,
         }
         if actor:
+            result |= self.own_settings.get(actor.name, {})
             result[seams.ORDERS] = str(actor.orders)
             result[host.CLOCK] = str(actor.clock_s)
         return result
