@@ -14,6 +14,7 @@ from pathlib import Path
 
 from bench import checks, game, page, records
 from bench.baseline import measuring
+from bench.crowd import measuring as crowd
 from bench.distant import measuring as distant
 from bench.distant import releases
 from bench.everyday import measuring as everyday
@@ -28,11 +29,11 @@ from codemojex.concurrency import runtime
 from codemojex.config.errors import CommandError
 
 DEFAULT_SECTIONS = (
+    "crowd",
     "load",
     "miniapp",
     "baseline",
     "profile",
-    "release",
     "queues",
     "everyday",
     "distant",
@@ -42,7 +43,7 @@ DEFAULT_SECTIONS = (
 )
 LONG_SECTIONS = ("soak", "groups", "region")
 
-_PAGE_SECTIONS = frozenset(DEFAULT_SECTIONS) - {"release"}
+_PAGE_SECTIONS = frozenset(DEFAULT_SECTIONS)
 _CONCURRENT_SECTIONS = ("scenarios", "idle")  # both mostly wait
 _PEERS_REPORT = "peers.md"
 
@@ -159,7 +160,7 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
     plan = game.SMOKE if options.smoke else game.Plan()
     baseline_plan = measuring.SMOKE if options.smoke else measuring.Plan()
     distant_plan = distant.SMOKE if options.smoke else distant.Plan()
-    # These three are smaller than their defaults, so that the whole page takes about half an hour.
+    # These three are smaller than their defaults, to keep the whole page short.
     comparison = comparing.ComparisonOptions(rounds=3)
     transactions_plan = transactions.Plan(transactions=1_500)
     idle_plan = idle.Plan() if options.sections == ["idle"] else idle.Plan(seconds=120)
@@ -168,11 +169,11 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
         transactions_plan, idle_plan = transactions.SMOKE, idle.SMOKE
     return {
         "baseline": lambda: runtime.run(lambda: measuring.compare(baseline_plan)),
+        "crowd": lambda: crowd.measure_current(crowd.SMOKE if options.smoke else crowd.Plan()),
         "load": lambda: game.load(plan),
         "scenarios": lambda: game.scenarios(plan),
         "miniapp": lambda: game.miniapp(plan),
         "profile": lambda: game.cpu_profile(plan),
-        "release": lambda: game.release(plan, options.release),
         "queues": lambda: runtime.run(
             lambda: comparing.compare(comparison, "make bench", run_folder / _PEERS_REPORT, is_appendix=True)
         ),
@@ -200,7 +201,6 @@ def _options() -> argparse.Namespace:
         metavar="SECTION",
         help=f"any of {', '.join(DEFAULT_SECTIONS)} (the default), or the long ones: {', '.join(LONG_SECTIONS)}",
     )
-    parser.add_argument("--release", metavar="PYTHON", help="the interpreter of a release to compare with")
     parser.add_argument("--smoke", action="store_true", help="run briefly and write to build/bench-smoke")
     parser.add_argument("--render", action="store_true", help="only write the page from the saved results")
     parser.add_argument(
@@ -225,16 +225,8 @@ def _options() -> argparse.Namespace:
         parser.error("--render measures nothing, so it takes no sections")
     if options.resume and (options.sections or options.render):
         parser.error("--resume completes the whole page, so it takes no sections and no --render")
-    if "release" in options.sections and not options.release:
-        parser.error("the release section requires --release PYTHON")
-    if options.release:
-        options.release = str(
-            Path(options.release).absolute()
-        )  # keep symlinks, because the link's location selects the virtual environment
-        if not Path(options.release).is_file():
-            parser.error(f"--release must be a Python executable, not {options.release}")
     if not options.sections and not options.render:
-        options.sections = [name for name in DEFAULT_SECTIONS if name != "release" or options.release]
+        options.sections = list(DEFAULT_SECTIONS)
     return options
 
 

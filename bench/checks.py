@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from bench.records import Raw
 
 _MIN_ANSWERED_SHARE = 0.9  # below 1, because the last guesses are in flight when the window ends
@@ -24,8 +26,8 @@ def section_failures(section: str, data: Raw) -> list[str]:
     match section:
         case "load" | "miniapp" | "scenarios" | "soak" | "groups":
             return failures(data)
-        case "release":
-            return failures({"runs": [pair[key] for pair in data["pairs"] for key in ("release", "current")]})
+        case "crowd":
+            return list(crowd_failures(data))
         case "profile":
             return _problems(data)
     return []
@@ -47,6 +49,19 @@ def failures(data: Raw) -> list[str]:
             answered, offered = run["report"]["rate_in_window"], run["options"]["rate"]
             found.append(f"{run['database']}: only {answered:,.0f} of {offered:,} guesses/s were answered")
     return found
+
+
+def crowd_failures(results: Raw) -> Iterator[str]:
+    """Yield the checks that failed in the crowd benchmark. Falling behind is a result there, not a failure."""
+    for part, by_version in results.items():
+        for version, by_database in by_version.items():
+            for database, run in ((name, run) for name, runs in by_database.items() for run in runs):
+                problems = [
+                    *([f"{run['lost']:,} guesses were lost"] if run["lost"] else []),
+                    *(f"the audit check {name} failed" for name in run["violations"]),
+                    *(f"{n:,} requests failed with {cause}" for cause, n in run.get("failures", {}).items()),
+                ]
+                yield from (f"{part}, {version}, {database}: {problem}" for problem in problems)
 
 
 def _problems(run: Raw, *, may_shed: bool = False) -> list[str]:

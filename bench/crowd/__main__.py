@@ -7,10 +7,10 @@ import dataclasses
 import json
 import sys
 
-from bench import records
+from bench import checks, records
 from bench.baseline.bots import AIOGRAM
 from bench.crowd import measuring
-from bench.crowd.measuring import PARTS, Plan
+from bench.crowd.measuring import DEFAULT_PARTS, PARTS, Plan
 from bench.crowd.rush import Rush
 from bench.crowd.subjects import CURRENT, DATABASES
 from bench.page import crowd as page
@@ -43,7 +43,7 @@ def main() -> int:
                 measuring.runs_of(results, part, subject).append(measuring.measure_once(part, rush, subject))
     else:
         results = _measure_and_report(options, plan, versions, databases)
-    if failures := list(measuring.failures(results)):
+    if failures := list(checks.crowd_failures(results)):
         print("\nThe benchmark FAILED:", *failures, sep="\n  ", file=sys.stderr)
     return int(bool(failures))
 
@@ -74,7 +74,7 @@ def _measure_and_report(
     everything = [options.commit, CURRENT, AIOGRAM], [DATABASES[key] for key in _DEFAULT_DATABASES]
     is_complete = options.commit and not any(
         measuring.next_run(Plan(), results, part, subject)
-        for part in PARTS
+        for part in DEFAULT_PARTS
         for subject in measuring.subjects(part, *everything)
     )
     if is_complete and not options.smoke:
@@ -92,7 +92,14 @@ def _options() -> argparse.Namespace:
         nargs="?",
         help="the commit to compare with; without it, no page is written",
     )
-    add("--only", nargs="+", choices=PARTS, default=PARTS, metavar="PART", help=f"any of {', '.join(PARTS)}")
+    add(
+        "--only",
+        nargs="+",
+        choices=PARTS,
+        default=DEFAULT_PARTS,
+        metavar="PART",
+        help=f"any of {', '.join(PARTS)}",
+    )
     add("--version", nargs="+", choices=("current", "commit", "aiogram"), help="measure only these bots")
     add(
         "--database", nargs="+", choices=DATABASES, default=_DEFAULT_DATABASES, help="postgres is on loopback"

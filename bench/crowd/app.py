@@ -24,24 +24,33 @@ _ENDING_S = 2.0  # the page's pause before the ending screen, and the tap on Sha
 class AppVisitors(Visitors):
     """A rush in the Mini App.
 
+    Args:
+        is_patient: as for `Page`.
+
     Attributes:
         requests: the requests that the pages have sent, by kind.
         unconfirmed: the guesses for which the server has sent no receipt.
     """
 
     def __init__(
-        self, system: System, options: SwarmOptions, think_s: float, http: aiohttp.ClientSession
+        self,
+        system: System,
+        options: SwarmOptions,
+        think_s: float,
+        http: aiohttp.ClientSession,
+        is_patient: bool,
     ) -> None:
         super().__init__(system, options, think_s)
         self.requests: Counter[str] = Counter()
         self.unconfirmed: set[GuessKey] = set()
-        self._http, self._url = http, system.miniapp_url()
+        self._http, self._url, self._is_patient = http, system.miniapp_url(), is_patient
 
     async def _visit(self, visit: Visit) -> None:
         telegram = self._system.telegram
         user = telegram.person("Player", language_code="en").user
         init_data = sign(telegram.token, user.raw(), auth_date=time.time(), start_param="daily")
-        page = Page(MiniAppClient(self._http, self._url, init_data), self._tasks.create_task, self.requests)
+        client = MiniAppClient(self._http, self._url, init_data)
+        page = Page(client, self._tasks.create_task, self.requests, is_patient=self._is_patient)
         try:
             async with self._patience():
                 await page.launch()

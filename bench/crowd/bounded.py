@@ -105,14 +105,14 @@ class BoundedRun(Run[C]):
         return await monitor.entries(self._crowd.guesses)
 
     async def _refused(self, monitor: Monitor) -> int:
-        return 0  # these players send only valid guesses, so a refused one counts as lost
+        return await monitor.refused(self._crowd.guesses)
 
     async def _count_lost(self) -> int:
         guesses = self._crowd.guesses
         owed = {key: guess for key, guess in guesses.items() if key not in self._unconfirmed}
         if self._monitor is None:
             return 0  # only the database could tell a lost guess from a late one
-        missing = len(owed) - len(await self._monitor.entries(owed))
+        missing = len(owed) - len(await self._monitor.entries(owed)) - await self._monitor.refused(owed)
         return missing + sum(entry.told_at is None for entry in await self._monitor.entries(guesses))
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 from bench.baseline.bots import AIOGRAM
@@ -12,12 +12,16 @@ from bench.crowd.rush import Rush, Until
 from bench.crowd.steady import DAILY, PRIVATE, Steady
 from bench.crowd.subjects import CURRENT, FAR, Subject
 from bench.crowd.visitors import THINK_S
-from bench.databases import SQLITE
+from bench.databases import POSTGRES, SQLITE, available_kinds
 from bench.records import Raw
 from codemojex.concurrency import runtime
 from codemojex.swarm.options import Shares
 
-PARTS = ("tappers", "capacity", "chat", "app", "overload", "typed", "quiet", "quiet-taps")
+CROWD_PARTS = ("tappers", "capacity", "chat", "app", "overload")
+"""The parts that `make bench` runs. Its other sections measure typed guesses and a quiet bot."""
+
+DEFAULT_PARTS = (*CROWD_PARTS, "typed", "quiet")
+PARTS = (*DEFAULT_PARTS, "quiet-taps")
 OVERLOAD_FACTOR = 2.5
 
 _AIOGRAM_PARTS = ("capacity", "quiet-taps")
@@ -33,6 +37,7 @@ class Plan:
         rounds: the runs of each of those parts, and of the overload.
         first_rates: the arrival rate at which each search starts on SQLite. On PostgreSQL, it starts a third lower.
         search_runs: the runs after which a search stops, if it has found both bounds.
+        extra_search_runs: the further runs that it may make to find them.
     """
 
     steady: dict[str, Steady] = field(
@@ -49,6 +54,7 @@ class Plan:
     think_s: float = THINK_S
     first_rates: dict[str, int] = field(default_factory=lambda: {"chat": 45, "app": 150})
     search_runs: int = 3
+    extra_search_runs: int = 3
 
 
 SMOKE = Plan(
@@ -62,7 +68,8 @@ SMOKE = Plan(
     rush_s=2,
     think_s=0.5,
     first_rates={"chat": 3, "app": 3},
-    search_runs=-2,
+    search_runs=1,
+    extra_search_runs=0,
 )
 
 
@@ -89,7 +96,7 @@ def next_run(plan: Plan, results: Raw, part: str, subject: Subject) -> Rush | St
     runs = runs_of(results, part, subject)
     if part in plan.first_rates:
         first_rate = plan.first_rates[part] if subject.database == SQLITE else plan.first_rates[part] * 2 // 3
-        rate = search.next_rate(runs, first_rate, plan.search_runs)
+        rate = search.next_rate(runs, first_rate, plan.search_runs, plan.extra_search_runs)
         return None if rate is None else Rush(part == "app", rate, plan.rush_s, Until.DECIDED, plan.think_s)
     if len(runs) >= plan.rounds:
         return None
@@ -104,7 +111,7 @@ def next_run(plan: Plan, results: Raw, part: str, subject: Subject) -> Rush | St
 def measure(
     plan: Plan,
     results: Raw,
-    parts: Sequence[str] = PARTS,
+    parts: Sequence[str] = CROWD_PARTS,
     versions: Sequence[str] = (CURRENT, AIOGRAM),
     databases: Sequence[str] = (SQLITE, FAR),
     on_run: Callable[[], None] = lambda: None,
@@ -137,19 +144,6 @@ def measure_once(part: str, run: Rush | Steady, subject: Subject) -> Raw:
     return result
 
 
-def failures(results: Raw) -> Iterator[str]:
-    """Yield the checks that failed in any run. Falling behind is a result, not a failure."""
-    for part, by_version in results.items():
-        for version, by_database in by_version.items():
-            for database, runs in by_database.items():
-                for problem in (problem for run in runs for problem in problems(run)):
-                    yield f"{part}, {version}, {database}: {problem}"
-
-
-def problems(run: Raw) -> list[str]:
-    """Return the checks that one run failed."""
-    return [
-        *([f"{run['lost']:,} guesses were lost"] if run["lost"] else []),
-        *(f"the audit check {name} failed" for name in run["violations"]),
-        *(f"{count:,} requests failed with {cause}" for cause, count in run.get("failures", {}).items()),
-    ]
+def measure_current(plan: Plan) -> Raw:
+    """Measure the working tree and the aiogram bot, on the databases that are available."""
+    return measure(plan, {}, databases=(SQLITE, FAR) if POSTGRES in available_kinds() else (SQLITE,))

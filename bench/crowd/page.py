@@ -14,6 +14,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Coroutine, Sequence
 from itertools import count
+from pathlib import Path
 from typing import Any
 
 import aiohttp
@@ -24,10 +25,16 @@ from codemojex.local.miniapp_client import ApiError, MiniAppClient, Response
 TIMEOUT_S = 10.0
 FIRST_DELAY_S, MAX_DELAY_S, MAX_WAIT_S = 0.4, 8.0, 4.0
 STALL_TIMEOUT_S, STABLE_AFTER_S, PROBE_AFTER_S, POLL_GAP_S = 35.0, 5.0, 0.6, 0.4
-STREAM_TIMEOUT_S = 3.0
+RESULT_WAIT_S, MAX_RESULT_WAIT_S, MAX_PROBE_AFTER_S = 3.0, 15.0, 8.0
+PATIENCE, FORGET_AFTER_S = 4, 30.0
 
 _REVIEW_REQUESTS = 10
 _UNREACHABLE = Response(599, {}, b'{"error": {"reason": "unreachable", "message": ""}}')
+
+
+def is_patient(source: Path) -> bool:
+    """Return whether the page in this source tree sends less while the server is slow. That of 0.7.0 does not."""
+    return (source / "codemojex/miniapp/static/net/load.js").exists()
 
 
 class Page:
@@ -36,6 +43,7 @@ class Page:
     Args:
         spawn: starts a background task.
         requests: counts the requests of all pages, by kind.
+        is_patient: wait longer before optional requests while the server is slow.
 
     Attributes:
         refused: whether the server has refused the session because it was full.
@@ -46,6 +54,8 @@ class Page:
         client: MiniAppClient,
         spawn: Callable[[Coroutine[Any, Any, Any]], asyncio.Task[Any]],
         requests: Counter[str],
+        *,
+        is_patient: bool,
     ) -> None:
         self.refused = False
         self.game: Raw = {}
@@ -53,7 +63,8 @@ class Page:
         self._tasks: list[asyncio.Task[Any]] = []
         self._changed = asyncio.Event()
         self._is_online = True
-        self._is_buffered = False
+        self._is_buffered, self._is_patient = False, is_patient
+        self._response_s = self._responded_at = 0.0
 
     async def launch(self) -> None:
         """Load the session and open the daily, as `launch` does."""
@@ -78,7 +89,8 @@ class Page:
 
         async def read() -> None:
             for attempt in count(1):
-                await _back_off(attempt, STREAM_TIMEOUT_S)
+                wait_s = RESULT_WAIT_S * 2 ** (attempt - 1) if self._is_patient else RESULT_WAIT_S
+                await _back_off(attempt, min(MAX_RESULT_WAIT_S, max(wait_s, self._patience_s())))
                 if _progress(self.game)[1] >= number:
                     return
                 with contextlib.suppress(ApiError):
@@ -143,7 +155,7 @@ class Page:
             except ApiError as error:
                 if error.final:
                     return
-                retry_after_s = error.retry_after_s
+                retry_after_s = _minimum_wait_s(error)
             self._is_online = False
             failures = 1 if time.monotonic() - started_at > STABLE_AFTER_S else failures + 1
             await _back_off(failures, retry_after_s)
@@ -152,7 +164,7 @@ class Page:
         """Read one stream. If its first snapshots are late, a long poll races it."""
 
         async def probe() -> None:
-            await asyncio.sleep(PROBE_AFTER_S)
+            await asyncio.sleep(min(MAX_PROBE_AFTER_S, max(PROBE_AFTER_S, self._patience_s())))
             with contextlib.suppress(ApiError):
                 await self._send("GET", f"{path}&after=")
                 self._is_buffered = True
@@ -221,13 +233,23 @@ class Page:
                 if (error.final and error.status != 408) or not should_retry(error, failures):
                     raise
                 self.refused |= error.reason == "server_full" and not self.game
-                retry_after_s = error.retry_after_s
+                retry_after_s = _minimum_wait_s(error)
             await _back_off(failures, retry_after_s)
 
     async def _request(
         self, method: str, path: str, body: Raw | None = None, headers: Raw | None = None
     ) -> Any:
-        return (await self._send(method, path, body, headers)).data
+        started_at = time.monotonic()
+        try:
+            return (await self._send(method, path, body, headers)).data
+        finally:
+            if self._is_patient and not path.endswith(("/review", "/share")):
+                self._responded_at = time.monotonic()
+                self._response_s = self._responded_at - started_at
+
+    def _patience_s(self) -> float:
+        """Return how long an event may take, judging by the latest request."""
+        return PATIENCE * self._response_s if time.monotonic() - self._responded_at < FORGET_AFTER_S else 0.0
 
     async def _send(
         self,
@@ -252,6 +274,10 @@ class Page:
 def _progress(game: Raw) -> tuple[bool, int]:
     """Return whether a snapshot has an ending, and its number of results. Later snapshots compare as greater."""
     return game["ending"] is not None, sum(not guess["pending"] for guess in game["guesses"])
+
+
+def _minimum_wait_s(error: ApiError) -> float:
+    return error.retry_after_s * (random.uniform(1.0, 2.0) if error.reason == "server_full" else 1.0)
 
 
 async def _back_off(failures: int, at_least_s: float) -> None:

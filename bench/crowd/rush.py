@@ -16,6 +16,7 @@ import aiohttp
 from bench.crowd.app import AppVisitors
 from bench.crowd.bounded import BoundedRun, Silent, quantiles_ms
 from bench.crowd.chat import ChatVisitors
+from bench.crowd.page import is_patient
 from bench.crowd.subjects import Subject
 from bench.crowd.visitors import THINK_S, Visit, Visitors
 from bench.game import LATENCY_MS
@@ -34,6 +35,9 @@ PROMPT_S = 5.0
 NORMAL_S, NORMAL_COUNT = 2.0, 3
 """Service is normal again once this many newcomers in a row get a board in this time, without being refused."""
 
+RECOVERY_S = 20.0
+"""How long newcomers are tried after a rush in the app."""
+
 _CHECK_INTERVAL_S = 0.25
 
 
@@ -43,9 +47,9 @@ class Until(Enum):
     DECIDED = auto()
     """Everyone has a board, or someone has waited longer than `PROMPT_S` for theirs."""
     RECOVERED = auto()
-    """Everyone has a board or has left, and newcomers are served normally or have been tried for `PATIENCE_S`."""
+    """Everyone has a board and newcomers are served normally, or `RECOVERY_S` have passed since the rush."""
     EMPTY = auto()
-    """As `RECOVERED`, and everyone has finished or left."""
+    """Everyone has finished or left."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,7 +87,7 @@ class Rush:
             if self.until is Until.EMPTY:
                 print(f"  The bot's pid is {system.bot.process.pid}.", flush=True)
             crowd = (
-                AppVisitors(system, options, self.think_s, http)
+                AppVisitors(system, options, self.think_s, http, is_patient(subject.source))
                 if self.in_app
                 else ChatVisitors(system, options, self.think_s)
             )
@@ -152,8 +156,12 @@ class _RushRun(BoundedRun[Visitors]):
             await asyncio.sleep(_CHECK_INTERVAL_S)
 
     def _is_over(self) -> bool:
+        if not self._began_at:
+            return False
         until, now = self._rush.until, time.time()
         if until is Until.DECIDED and any(_is_late(visit, now) for visit in self._visits):
+            return True
+        if until is Until.RECOVERED and time.monotonic() > self._started_at + self._rush.seconds + RECOVERY_S:
             return True
         return (
             len(self._visits) == len(self._due_s)
@@ -168,7 +176,7 @@ class _RushRun(BoundedRun[Visitors]):
         return (
             self._rush.in_app
             and self._rush.until is not Until.DECIDED
-            and len(self._latecomers) < PATIENCE_S
+            and len(self._latecomers) < RECOVERY_S
             and normal_after_s(self._latecomers) is None
         )
 

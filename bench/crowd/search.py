@@ -11,7 +11,6 @@ PRECISION = 1.2
 """The search ends when the lowest rate that failed is within this factor of the highest that held."""
 
 _EASY_MS = 1_500  # if no board took longer, the limit is not near
-_EXTRA_RUNS = 3
 
 
 def bounds(runs: Sequence[Raw]) -> tuple[Raw | None, Raw | None]:
@@ -22,13 +21,13 @@ def bounds(runs: Sequence[Raw]) -> tuple[Raw | None, Raw | None]:
     return (held[-1] if held else None), (failed[0] if failed else None)
 
 
-def next_rate(runs: Sequence[Raw], first_rate: int, max_runs: int) -> int | None:
-    """Return the rate to try next, or None to stop. A few more runs are allowed until the limit has both bounds."""
+def next_rate(runs: Sequence[Raw], first_rate: int, max_runs: int, extra_runs: int) -> int | None:
+    """Return the rate to try next, or None to stop. The extra runs are made only while a bound is missing."""
     held, failed = bounds(runs)
     if held and failed:
         is_done = len(runs) >= max_runs or failed["rate"] <= PRECISION * held["rate"]
         rate = None if is_done else round(sqrt(held["rate"] * failed["rate"]))
-    elif len(runs) >= max_runs + _EXTRA_RUNS:
+    elif len(runs) >= max_runs + extra_runs:
         rate = None
     elif held:
         factor = 1.44 if held["board_ms"]["max"] < _EASY_MS else PRECISION

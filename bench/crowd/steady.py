@@ -25,7 +25,7 @@ from codemojex.swarm.tapping import TapScheduler
 
 PRIVATE, DAILY = Shares(group=0, daily=0), Shares(private=0, group=0)
 
-_OPENING_S, _OPENING_BATCH = 8.0, 100
+_OPENING_S, _OPENING_BATCH = 6.0, 100
 _FIRST_TAPPERS, _GROWTH, _GROWTH_INTERVAL_S = 10, 1.05, 0.1
 
 

@@ -8,6 +8,7 @@ import gc
 import shlex
 import sys
 from collections.abc import AsyncIterator
+from pathlib import Path
 
 from sqlalchemy import make_url
 
@@ -24,6 +25,8 @@ FAR = f"{POSTGRES} {ROUND_TRIP_MS} ms away"
 DATABASES = {"sqlite": SQLITE, "far": FAR, "postgres": POSTGRES}
 """The name of each database, by its key on the command line."""
 
+_UNPACKED = ROOT / "build/previous-release"
+
 
 @dataclasses.dataclass(frozen=True, slots=True)
 class Subject:
@@ -35,6 +38,11 @@ class Subject:
 
     version: str
     database: str
+
+    @property
+    def source(self) -> Path:
+        """The folder with this version's code."""
+        return ROOT if self.version == CURRENT else _UNPACKED / self.version
 
     @contextlib.asynccontextmanager
     async def running(self, options: SwarmOptions) -> AsyncIterator[tuple[SwarmOptions, System]]:
@@ -56,7 +64,7 @@ class Subject:
 
 def interpreter(commit: str) -> str:
     """Unpack a commit under build/, and return a program that runs this Python with that commit's code."""
-    prepare(release := Release(commit, "", ROOT / "build/previous-release" / commit))
+    prepare(release := Release(commit, "", _UNPACKED / commit))
     program = ROOT / "build" / f"python-{commit}"
     if not program.exists():
         source, python = shlex.quote(str(release.root)), shlex.quote(sys.executable)

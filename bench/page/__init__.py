@@ -10,12 +10,12 @@ from bench.page import (
     baseline,
     chat,
     cpu,
+    crowd,
     distant,
     everyday,
     idle,
     miniapp,
     queues,
-    release,
     summary,
     transactions,
 )
@@ -26,7 +26,8 @@ from bench.records import Raw, Record
 _INTRO = """# Benchmarks
 
 How fast the game answers its players, and how the emq job queue compares with others.
-`make bench` writes this page from the raw results in [results](results)."""
+`make bench` writes this page from the raw results in [results](results).
+[A crowd](results/crowd.md) compares tapping players and a rush of newcomers with the previous release."""
 
 _METHOD = Path(__file__).with_name("method.md.in").read_text("utf-8")
 
@@ -50,13 +51,13 @@ class _Section:
 
 
 _SECTIONS = {
+    "crowd": _Section(crowd.section),
     "load": _Section(chat.load, chat.LOAD_TITLE, chat.headlines),
     "miniapp": _Section(miniapp.section, miniapp.TITLE, miniapp.headlines),
     "baseline": _Section(baseline.section, baseline.TITLE),
     "scenarios": _Section(chat.scenarios, chat.SCENARIOS_TITLE),
     "soak": _Section(chat.soak),
     "groups": _Section(chat.groups),
-    "release": _Section(release.section),
     "profile": _Section(cpu.section, cpu.TITLE),
     "queues": _Section(queues.section, queues.TITLE, standings=queues.standings),
     "everyday": _Section(everyday.section, everyday.TITLE, standings=everyday.standings),

@@ -1,10 +1,238 @@
-"""Render the results of the crowd benchmark."""
+"""Render the crowd benchmark: a section of bench/README.md, or a page that compares this version with a commit."""
 
 from __future__ import annotations
 
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from statistics import median
+
+from bench import checks
+from bench.baseline.bots import AIOGRAM
+from bench.crowd import app, chat, measuring, rush, search
+from bench.crowd.bounded import GENERATOR
+from bench.crowd.subjects import CURRENT, FAR
+from bench.crowd.visitors import THINK_S
+from bench.databases import SQLITE
+from bench.game import LATENCY_MS
+from bench.page.markdown import blocks, table
 from bench.records import Raw
+
+Runs = Sequence[Raw]
+Column = Callable[[Runs], str]
+
+_METHOD = f"""
+- **The system** is a bot process and a worker process with production defaults, on a new database for each run. Every Bot API request takes {LATENCY_MS} ms, and Telegram enforces its per-chat limits.
+  A relay adds the distance to PostgreSQL. The simulated people, Telegram and all servers share one machine, so only ratios from one run carry over to another. The bots take turns.
+- **In a rush,** new people arrive at a fixed rate, whatever the bot does. Each thinks for about {THINK_S:g} s before a guess, wins with the last one, shares the result, and leaves after waiting {rush.PATIENCE_S:g} s for anything.
+  They read the code from the database, because solving it would take CPU time from the bot.
+- **In chat,** they follow the daily's link, and make {chat.GUESSES} guesses by tapping a key a second. One in {chat.GROUP_EVERY} plays on the shared board of a group of {chat.GROUP_SIZE} instead.
+- **In the Mini App,** they make {app.GUESSES} guesses, with the requests, timeouts, retries, long polls and fallback reads of that version's page. They connect over loopback, and do not download the page's files.
+- **A rush ends once its question is answered,** which is before most people have finished. It measures a burst: a longer rush holds a lower rate, because people accumulate and games end.
+- **A result's latency** runs from the tap on ✅, or from sending the guess, until the result is shown. A guess without a result counts with the time that it had waited.
+- **Every run is checked.** At its end, the updates that still wait at Telegram are withdrawn. Any other guess in a chat, and any guess that the app accepted, is lost unless it is scored and delivered. The full audit follows.
+"""  # noqa: E501
 
 
 def report(results: Raw, commit: str | None, source: str) -> str:
     """Return the Markdown of bench/results/crowd.md."""
-    return f"Measured at {source}."
+    command = f"python -m bench.crowd {commit or ''}".strip()
+    return (
+        blocks(
+            "# A crowd",
+            f"Measured at {source}, with `{command}`.",
+            *_parts(results, "##"),
+            _targets(results, commit) if commit else "",
+            "## Method",
+            _METHOD,
+        )
+        + "\n"
+    )
+
+
+def section(results: Raw) -> str:
+    """Render the section of bench/README.md for the "crowd" benchmark."""
+    return blocks("## A crowd", *_parts(results, "###"), "### How the crowd is measured", _METHOD)
+
+
+def _parts(results: Raw, heading: str) -> Iterator[str]:
+    for part, (title, text, columns) in _PARTS.items():
+        cells = [
+            (version, database, runs)
+            for version, by_database in results.get(part, {}).items()
+            for database, runs in by_database.items()
+            if runs
+        ]
+        if cells:
+            cells.sort(key=lambda cell: (cell[0] == AIOGRAM, cell[1] != SQLITE, cell[1], cell[0] == CURRENT))
+            rows = (
+                [version, database or "None", *(column(runs) for column in columns.values())]
+                for version, database, runs in cells
+            )
+            yield blocks(
+                f"{heading} {title}",
+                text.format(**cells[0][2][0]),
+                table(("Bot", "Database", *columns), rows, labels=2),
+            )
+    if failures := list(checks.crowd_failures(results)):
+        yield f"**Some runs failed their checks:** {'; '.join(failures)}."
+    else:
+        yield "No guess was lost in any run, and every audit was clean."
+
+
+def _median(runs: Runs, path: str) -> float | None:
+    """Return the median of a value such as ``result_ms.p50``, or None unless every run has it."""
+    name, _, key = path.partition(".")
+    values = [(run.get(name) or {}).get(key) if key else run.get(name) for run in runs]
+    return None if not values or None in values else float(median(values))
+
+
+def _column(path: str, spec: str = ",.0f", missing: str = "") -> Column:
+    return lambda runs: missing if (value := _median(runs, path)) is None else format(value, spec)
+
+
+def _at_limit(path: str, spec: str = ",.0f", *, held: bool = True) -> Column:
+    """Return a column for the search's highest rate that held, or else for its lowest that did not."""
+    return lambda runs: _column(path, spec, "none")(_bound(runs, held=held))
+
+
+def _bound(runs: Runs, *, held: bool = True) -> Runs:
+    run = search.bounds(runs)[not held]
+    return [run] if run else []
+
+
+def _people_at_once(runs: Runs) -> str:
+    people = median(run["guesses_per_s"] * (THINK_S + run["taps_per_guess"]) for run in runs)
+    return f"{'over ' * any(run['ran_out_of_players'] for run in runs)}{round(people, -1):,.0f}"
+
+
+_RESULT = {"Result p50, ms": _column("result_ms.p50"), "Result p95, ms": _column("result_ms.p95")}
+_ANSWERED = {"Guesses": _column("sent"), "Answered": _column("answered")}
+_TAP = {"Toast p50, ms": _column("tap_ms.p50")}
+_MEMORY = {"Bot, MiB": _column("bot_mib")}
+_SEARCH = {
+    "Held, people/s": _at_limit("rate"),
+    "Not held, people/s": _at_limit("rate", held=False),
+    "Most playing at once": _at_limit("most_playing"),
+    "Result p50, ms": _at_limit("result_ms.p50"),
+    "Result p95, ms": _at_limit("result_ms.p95"),
+    "Generator's CPU": _at_limit(f"cpu_share.{GENERATOR}", ".0%"),
+}
+_SEARCH_TEXT = (
+    f"People arrive for {{seconds:g}} s. A rate is held if everyone gets a board within {rush.PROMPT_S:g} s. "
+    "The limit lies between the two rates, and the other columns describe the run that held."
+)
+
+# Each part's title, its introduction, which can quote the values of its first run, and its columns.
+_PARTS: Mapping[str, tuple[str, str, Mapping[str, Column]]] = {
+    "capacity": (
+        "How many people can play at once, by tapping",
+        "Players of the daily tap once a second, and more join until the bot falls behind. A guess is "
+        "{taps_per_guess} taps, and the rate is that of the answered taps divided by that number.\n"
+        f"**People at once** is calculated from it, for people who also think for {THINK_S:g} s before each guess. "
+        "It is the limit, so plan for about half of it.\n"
+        "The aiogram bot, `bench/baseline/drivers/aiogram_bot.py`, stores nothing, and answers a key with a toast "
+        "and ✅ with a message. Our CPU time includes the servers.",
+        {
+            "People at once": _people_at_once,
+            "Tapped guesses/s": _column("guesses_per_s", ".1f"),
+            "CPU per guess, ms": _column("cpu_ms_per_guess", ".1f"),
+        },
+    ),
+    "tappers": (
+        "Tapping players, with groups",
+        "{players} players tap once a second, and start together. Three in ten share the boards of groups of 20.",
+        _ANSWERED | _RESULT | _TAP,
+    ),
+    "chat": ("A rush in chat", _SEARCH_TEXT, _SEARCH),
+    "app": ("A rush in the Mini App", _SEARCH_TEXT, _SEARCH),
+    "overload": (
+        "More people than the Mini App can hold",
+        f"People arrive at {measuring.OVERLOAD_FACTOR:g} times the rate that held, and the run continues for up to "
+        f"{rush.RECOVERY_S:g} s after the last. **Refused** counts those who were turned away at least once.\n"
+        f"After the rush, one newcomer arrives each second. Service is normal from the first of {rush.NORMAL_COUNT} "
+        f"in a row who get a board within {rush.NORMAL_S:g} s without a refusal.",
+        {
+            "Arrived": _column("arrived"),
+            "Got a board": _column("boards"),
+            f"Within {rush.PROMPT_S:g} s": _column("prompt_boards"),
+            "Refused": _column("refused"),
+            **_RESULT,
+            "Normal after, s": _column("normal_after_s", missing="not yet"),
+            "Generator's CPU": _column(f"cpu_share.{GENERATOR}", ".0%"),
+        },
+    ),
+    "typed": (
+        "Typed guesses at capacity",
+        "{players} players type in private chats, each as soon as their last guess is answered.",
+        {"Guesses/s": _column("guesses_per_s")} | _MEMORY,
+    ),
+    "quiet": ("A quiet bot", "{players} players type a few guesses a second.", _RESULT | _MEMORY),
+    "quiet-taps": ("A quiet bot, with taps", "{players} players tap once a second.", _RESULT | _TAP),
+}
+
+
+def _targets(results: Raw, commit: str) -> str:
+    """Return the table of ratios, in which bold marks a target that this version misses."""
+
+    def value(part: str, path: str, version: str, database: str) -> float | None:
+        runs = results.get(part, {}).get(version, {}).get(database, [])
+        return _median(_bound(runs) if part in ("chat", "app") else runs, path)
+
+    def far_to_sqlite(part: str, path: str) -> Callable[[str], float | None]:
+        return lambda version: _ratio(value(part, path, version, FAR), value(part, path, version, SQLITE))
+
+    def to_commit(part: str, path: str, database: str) -> Callable[[str], float | None]:
+        return lambda version: _ratio(
+            value(part, path, version, database), value(part, path, commit, database)
+        )
+
+    def row(label: str, figure: Callable[[str], float | None], low: float = 0, high: float = 0) -> list[str]:
+        old, new = ("" if each is None else f"{each:.2f}" for each in (figure(commit), figure(CURRENT)))
+        is_met = (current := figure(CURRENT)) is None or low <= current <= (high or current)
+        target = f"≥ {low:g}" if low else f"≤ {high:g}" if high else ""
+        return [label, target, old, new if is_met else f"**{new}**"]
+
+    def overload_rows(database: str) -> list[list[str]]:
+        def boards(version: str) -> float | None:
+            return _ratio(*(value(part, "boards", version, database) for part in ("overload", "app")))
+
+        def p95_s(version: str) -> float | None:
+            return _ratio(value("overload", "result_ms.p95", version, database), 1_000)
+
+        def normal_after_s(version: str) -> float | None:
+            if value("overload", "arrived", version, database) is None:
+                return None
+            found = value("overload", "normal_after_s", version, database)
+            return float("inf") if found is None else found
+
+        return [
+            row(f"Overloaded app, {database}: boards ÷ those at the rate that held", boards, low=1),
+            row(f"Overloaded app, {database}: result p95, s", p95_s, high=3),
+            row(f"Overloaded app, {database}: normal after, s", normal_after_s, high=15),
+        ]
+
+    def answered(version: str) -> float | None:
+        share = _ratio(*(value("tappers", name, version, FAR) for name in ("answered", "sent")))
+        return None if share is None else int(100 * share) / 100  # never rounded up to 1
+
+    rows = [
+        row("Tapping players, far: share of guesses answered", answered, low=1),
+        row("Tapping players: median, far ÷ SQLite", far_to_sqlite("tappers", "result_ms.p50"), high=2),
+        row(f"Tapped guesses/s, SQLite ÷ {commit}", to_commit("capacity", "guesses_per_s", SQLITE), low=1.5),
+        row("Tapped guesses/s, far ÷ SQLite", far_to_sqlite("capacity", "guesses_per_s"), low=0.6),
+        row("Arrival rate held in chat, far ÷ SQLite", far_to_sqlite("chat", "rate"), low=0.6),
+        row("Arrival rate held in the app, far ÷ SQLite", far_to_sqlite("app", "rate"), low=0.6),
+        *overload_rows(SQLITE),
+        *overload_rows(FAR),
+        row(f"Typed guesses/s, SQLite ÷ {commit}", to_commit("typed", "guesses_per_s", SQLITE)),
+        row(f"Typed guesses/s, far ÷ {commit}", to_commit("typed", "guesses_per_s", FAR)),
+        row(f"Quiet median ÷ {commit}", to_commit("quiet", "result_ms.p50", SQLITE)),
+    ]
+    return blocks(
+        "## Targets",
+        f"Far is {FAR}. **Bold** marks a target that this version misses, and an empty cell lacks a measurement.",
+        table(("", "Target", commit, CURRENT), rows),
+    )
+
+
+def _ratio(numerator: float | None, denominator: float | None) -> float | None:
+    return None if numerator is None or not denominator else numerator / denominator

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from bench import checks
 from bench.page import capacity, summary
 from bench.page.markdown import blocks, table
 from bench.page.summary import Headline
 from bench.records import Raw
-from codemojex.miniapp.server import TIMEOUT_S
 
 TITLE = "## The Mini App"
 _COLUMNS = (
@@ -49,23 +47,6 @@ def section(data: Raw) -> str:
         "simulated players and the servers.",
         f"**First load.** The page, all its assets and one language are {first_load['bytes'] / 1000:,.1f} kB "
         f"compressed, in {first_load['files']} files.",
-        "### Overload in the Mini App",
-        f"These runs of {data['overload'][0]['options']['seconds']} s measured the capacity. An overloaded bot sheds "
-        f"load on purpose: a request that has waited {TIMEOUT_S:g} s gets status 503, and the client sends it again.\n"
-        "**Connected** counts the players who had a game when guessing began, **Shed** the requests that still got 503 "
-        "when the simulated player stopped retrying, and **Lost** the guesses without a result.",
-        capacity.overload_table(
-            data,
-            {
-                "Connected": lambda run: run["report"]["miniapp"]["connected"],
-                "Re-sent": lambda run: run["report"]["miniapp"]["resends"],
-                "Shed": checks.shed_requests,
-                "Lost": lambda run: run["report"]["lost"],
-            },
-        ),
-        "On PostgreSQL, reads such as the session and the stats fall behind first, because each of their statements "
-        "waits for the busy event loop, while guesses share theirs.\n"
-        "Most reads then time out, and players cannot start their next game until the load falls.",
     )
 
 

@@ -73,7 +73,11 @@ class Bench:
 def bench(load: Raw, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Bench:
     (tmp_path / "README.md").touch()
     monkeypatch.setattr(game.first_load, "measure", lambda: {"files": 1, "bytes": 1})
-    return Bench(tmp_path, monkeypatch, {"load": lambda: load, "miniapp": lambda: game.miniapp(game.Plan())})
+    return Bench(
+        tmp_path,
+        monkeypatch,
+        {"crowd": dict, "load": lambda: load, "miniapp": lambda: game.miniapp(game.Plan())},
+    )
 
 
 def test_the_offered_rate_rises_until_the_bot_falls_behind_and_then_is_half_of_what_it_answered(load):
@@ -88,7 +92,7 @@ def test_the_page_leads_with_the_runs_below_capacity_and_shows_overload_apart(be
     assert "| Chat, SQLite | 1,000 | 1,500 | 500 | 498 | 200 | 400 |" in summary
     assert "| Mini App, PostgreSQL | 300 | 450 | 150 | 148 | 200 | 400 |" in summary
     assert "| PostgreSQL | 1,200 | 600 | 4,000 | 9,000 |" in rest.partition("### Overload in chats")[2]
-    assert bench.measured == Counter(set(command.DEFAULT_SECTIONS) - {"release"})
+    assert bench.measured == Counter(set(command.DEFAULT_SECTIONS))
     printed = capsys.readouterr().out
     assert "answers about 1,000 guesses" in printed
     assert "the median answer takes 200 ms" in printed
@@ -155,5 +159,5 @@ def test_real_runs_fill_the_mini_apps_section(monkeypatch):
 
     text = page.render_part({"miniapp": Record("abc1234", "a laptop", smoke=True, took_s=1, data=data)})
     assert "| Mini App, SQLite |" in text
-    assert "| SQLite | 40 | 20 |" in text.partition("### Overload")[2]
+    assert [run["options"]["rate"] for run in data["overload"]] == [20]
     assert [run["report"]["broken"] for run in (*data["overload"], *data["runs"])] == [[], []]

@@ -1,0 +1,187 @@
+"""The crowd benchmark plays whole visits, finds the highest rate that holds, and notices a lost guess."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import sys
+from collections import Counter
+
+import pytest
+
+from bench import checks, records
+from bench.crowd import __main__ as command
+from bench.crowd import app, chat, measuring, page, search
+from bench.crowd.rush import Rush, Until, normal_after_s
+from bench.crowd.subjects import CURRENT, FAR, Subject
+from bench.crowd.visitors import Visit
+from bench.databases import SQLITE
+from bench.page import crowd as crowd_page
+from bench.records import ROOT, Raw
+from codemojex.local.miniapp_client import Response
+from codemojex.local.telegram import Person
+
+OLD = "abcd1234"
+
+
+def fake_run(part: str, run: Rush, subject: Subject) -> Raw:
+    """Return the run of a bot that holds 40 arrivals a second, or a quarter of that if it is old and far."""
+    capacity = 10 if subject == Subject(OLD, FAR) else 40
+    result = {"sent": 9, "answered": 9, "lost": 0, "violations": [], "result_ms": {"p50": 500, "p95": 900}}
+    if not isinstance(run, Rush):
+        return result | {
+            "players": 9,
+            "guesses_per_s": capacity,
+            "taps_per_guess": 6,
+            "ran_out_of_players": False,
+        }
+    boards = min(run.rate, capacity) * run.seconds
+    return result | {
+        "rate": run.rate,
+        "seconds": run.seconds,
+        "arrived": run.rate * run.seconds,
+        "boards": boards,
+        "prompt_boards": boards,
+        "first_late_s": boards / run.rate,
+        "board_ms": {"max": 900},
+        "normal_after_s": None if subject.version == OLD else 2,
+    }
+
+
+@pytest.fixture
+def run_command(tmp_path, monkeypatch):
+    """Return a function that runs the command with `fake_run`, and returns the parts that it measured."""
+    monkeypatch.setattr(command, "REPORT", tmp_path / "crowd.md")
+    monkeypatch.setattr(command, "RUN_FOLDER", tmp_path / "runs")
+    monkeypatch.setattr(command, "git", lambda *_: OLD)
+    monkeypatch.setattr(records, "commit", lambda: "current1")
+
+    def run(*words: str) -> set[str]:
+        parts = set()
+        monkeypatch.setattr(measuring, "measure_once", lambda *args: parts.add(args[0]) or fake_run(*args))
+        monkeypatch.setattr(sys, "argv", ["crowd", *words])
+        assert command.main() == 0
+        return parts
+
+    return run
+
+
+@pytest.mark.parametrize("first_rate", [15, 45, 150])
+def test_the_search_brackets_the_limit(first_rate):
+    runs = []
+    while rate := search.next_rate(runs, first_rate, max_runs=6, extra_runs=0):
+        runs.append(fake_run("chat", Rush(False, rate, 20), Subject(CURRENT, SQLITE)))
+
+    held, failed = (run["rate"] for run in search.bounds(runs))
+    assert held <= 40 < failed <= search.PRECISION * held
+
+
+def test_the_page_is_written_once_every_part_is_measured(run_command):
+    assert run_command(OLD, "--only", "app", "typed") == {"app", "typed"}
+    assert not command.REPORT.exists()
+
+    assert run_command(OLD, "--resume") == set(measuring.DEFAULT_PARTS) - {"app", "typed"}
+    text = command.REPORT.read_text("utf-8")
+    assert f"| {CURRENT} | SQLite | 560 | 40.0 |" in text
+    assert "| Tapped guesses/s, far ÷ SQLite | ≥ 0.6 | 0.25 | 1.00 |" in text
+    assert "| ≥ 1.5 | 1.00 | **1.00** |" in text
+    assert "| ≤ 15 | inf | 2.00 |" in text
+
+    assert run_command(OLD, "--only", "quiet") == {"quiet"}
+    assert command.REPORT.read_text("utf-8") == text
+
+
+def test_runs_of_another_commit_are_not_reused(run_command, monkeypatch):
+    run_command(OLD)
+    monkeypatch.setattr(records, "commit", lambda: "current2")
+
+    assert run_command(OLD, "--resume") == set(measuring.DEFAULT_PARTS)
+
+
+def test_a_lost_guess_fails_make_bench_and_is_on_the_page(monkeypatch):
+    monkeypatch.setattr(measuring, "measure_once", fake_run)
+    results = measuring.measure(measuring.Plan(), {})
+    assert checks.section_failures("crowd", results) == []
+
+    results["chat"][CURRENT][FAR][0]["lost"] = 2
+
+    assert len(checks.section_failures("crowd", results)) == 1
+    assert "2 guesses were lost" in crowd_page.section(results)
+
+
+def test_service_is_normal_from_the_first_of_three_prompt_boards_without_a_refusal():
+    prompt, slow, refused = Visit(0, board_s=0.1), Visit(0, board_s=3), Visit(0, board_s=1, refused=True)
+
+    assert normal_after_s([prompt, slow, prompt, prompt, refused, prompt, prompt, prompt]) == 5
+    assert normal_after_s([Visit(0), prompt, prompt]) is None
+
+
+@pytest.mark.parametrize(
+    "name",
+    "TIMEOUT FIRST_DELAY MAX_DELAY MAX_WAIT STALL_TIMEOUT STABLE_AFTER PROBE_AFTER POLL_GAP".split(),  # noqa: SIM905
+)
+def test_the_simulated_page_has_the_real_pages_timing(name):
+    source = "".join(path.read_text("utf-8") for path in (ROOT / "codemojex/miniapp/static/net").glob("*.js"))
+
+    [milliseconds] = re.findall(rf"const {name}_MS = ([\d_]+);", source)
+    assert getattr(page, f"{name}_S") == int(milliseconds) / 1_000
+
+
+async def test_the_page_retries_a_full_server_and_polls_if_its_stream_is_held_back(monkeypatch):
+    game = '{"id": 1, "ending": null, "guesses": [%s]}'
+    responses = [
+        Response(503, {}, b'{"error": {"reason": "server_full", "message": ""}}'),
+        Response(200, {}, b"{}"),
+        Response(200, {}, b'{"game": %s}' % (game % "").encode()),
+    ]
+    snapshot = (
+        b'event: game\ndata: %s\n\nevent: cursor\ndata: "a"\n\n' % (game % '{"pending": false}').encode()
+    )
+
+    class Client:
+        async def send(self, method, path, *_):
+            return (
+                Response(200, {}, snapshot)
+                if "after=" in path
+                else (responses or [Response(200, {}, b"")]).pop(0)
+            )
+
+        def stream(self, _):
+            return held_back
+
+    held_back = asyncio.Semaphore(0)  # entering it never returns
+    monkeypatch.setattr(page, "PROBE_AFTER_S", 0.01)
+    requests = Counter()
+    async with asyncio.timeout(10), asyncio.TaskGroup() as tasks:
+        opened = page.Page(Client(), tasks.create_task, requests, is_patient=True)
+        await opened.launch()
+        await opened.until(scored=1)
+        opened.close()
+
+    assert opened.refused
+    assert requests == {"GET session": 3, "POST daily": 1, "GET events": 1, "GET long poll": 2}
+
+
+@pytest.mark.parametrize(("in_app", "guesses"), [(True, 5 * app.GUESSES), (False, 5 * chat.GUESSES + 1)])
+async def test_everyone_in_a_small_rush_wins_and_shares(in_app, guesses):
+    result = await Rush(in_app, rate=5, seconds=1, think_s=0.7).measure(Subject(CURRENT, SQLITE))
+
+    assert [result[name] for name in ("arrived", "boards", "finished")] == [5, 5, 5]
+    assert [result[name] for name in ("sent", "answered", "lost", "violations")] == [guesses, guesses, 0, []]
+
+
+async def test_a_submitted_guess_that_the_bot_never_admits_is_lost(monkeypatch):
+    press = Person.press
+
+    async def press_all_but_submit(person, message, data):
+        return "" if "submit" in data else await press(person, message, data)
+
+    monkeypatch.setattr(Person, "press", press_all_but_submit)
+    monkeypatch.setattr(chat, "_TAP_INTERVAL_S", 0.3)
+    monkeypatch.setattr("bench.crowd.rush.PATIENCE_S", 5.0)
+
+    result = await Rush(False, rate=1, seconds=1, until=Until.EMPTY, think_s=0).measure(
+        Subject(CURRENT, SQLITE)
+    )
+
+    assert [result[name] for name in ("sent", "finished", "lost")] == [1, 0, 1]
