@@ -42,7 +42,7 @@ class Page:
 
     Args:
         spawn: starts a background task.
-        requests: counts the requests of all pages, by kind.
+        requests: counts the requests of all pages by kind, and the failed ones by reason.
         is_patient: wait longer before optional requests while the server is slow.
 
     Attributes:
@@ -267,7 +267,9 @@ class Page:
         except (aiohttp.ClientError, TimeoutError):
             response = _UNREACHABLE
         if response.status >= 400:
-            raise ApiError(response)
+            error = ApiError(response)
+            self._requests[f"failed: {error.reason}"] += 1
+            raise error
         return response
 
 

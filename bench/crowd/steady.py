@@ -25,7 +25,7 @@ from codemojex.swarm.tapping import TapScheduler
 
 PRIVATE, DAILY = Shares(group=0, daily=0), Shares(private=0, group=0)
 
-_OPENING_S, _OPENING_BATCH = 6.0, 100
+_OPENING_BATCH, _OPENING_S, _OPENING_S_PER_BATCH = 100, 3.0, 1.2
 _FIRST_TAPPERS, _GROWTH, _GROWTH_INTERVAL_S = 10, 1.05, 0.1
 
 
@@ -125,13 +125,18 @@ class _GrowingRun(_SteadyRun):
         }
 
     async def _prepare(self) -> None:
-        """Open boards for a limited time. A bot that is slow to open them needs few players to overload it."""
+        """Open boards for as long as that is quick. A bot that opens them slowly is overloaded by a few players."""
         crowd, deadline = self._crowd, time.monotonic() + _OPENING_S
+
+        def is_batch_open() -> bool:
+            return crowd.closed <= remaining
+
         await crowd.gather()
         while crowd.closed and time.monotonic() < deadline:
             remaining = max(0, crowd.closed - _OPENING_BATCH)
             await crowd.open(_OPENING_BATCH)
-            await self._until(lambda n=remaining: crowd.closed <= n, self._options.patience_s, lambda: 0)
+            await self._until(is_batch_open, self._options.patience_s, lambda: 0)
+            deadline += _OPENING_S_PER_BATCH
         self._benched = [player for player in crowd.all_players() if player.is_free]
         self._turns: deque[tuple[float, ChatPlayer]] = deque()
         self._marks: list[tuple[float, int, float]] = []

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from statistics import median
+from typing import Any
 
 from bench import checks
 from bench.baseline.bots import AIOGRAM
@@ -81,7 +82,7 @@ def _parts(results: Raw, heading: str) -> Iterator[str]:
 def _median(runs: Runs, path: str) -> float | None:
     """Return the median of a value such as ``result_ms.p50``, or None unless every run has it."""
     name, _, key = path.partition(".")
-    values = [(run.get(name) or {}).get(key) if key else run.get(name) for run in runs]
+    values: list[Any] = [(run.get(name) or {}).get(key) if key else run.get(name) for run in runs]
     return None if not values or None in values else float(median(values))
 
 

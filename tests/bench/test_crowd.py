@@ -159,6 +159,7 @@ async def test_the_page_retries_a_full_server_and_polls_if_its_stream_is_held_ba
         opened.close()
 
     assert opened.refused
+    assert requests.pop("failed: server_full") == 1
     assert requests == {"GET session": 3, "POST daily": 1, "GET events": 1, "GET long poll": 2}
 
 
