@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from datetime import datetime
 from functools import cache
+from operator import itemgetter
 from typing import Any, NamedTuple
 
 from sqlalchemy import Connection, bindparam, case, literal, literal_column, select, text, true
@@ -48,11 +49,9 @@ def request(
             "card_id": card_ids[game_id, player_id],
             "data": dump_data({} if edit.gap_s is None else {"gap_s": edit.gap_s}),
         }
-        # Notifiers lock notices in chat order too, which avoids deadlocks.
-        for (game_id, player_id), edit in sorted(
-            edits.items(), key=lambda item: (item[0][1], card_ids[item[0]])
-        )
+        for (game_id, player_id), edit in edits.items()
     ]
+    rows.sort(key=itemgetter("chat_id", "card_id"))  # notifiers lock notices in this order too, which avoids deadlocks
     pending = tx.execute(_upsert_edits(tx.dialect.name), {"edits": rows, "now": now})
     return {
         (game_id, chat_id): NoticeRef(id, chat_id, Priority.DRAFT)
