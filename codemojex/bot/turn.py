@@ -9,6 +9,7 @@ from typing import Any
 
 from telegram import Bot, Message, Update
 
+from codemojex.bot.raw_updates import RawUpdate, part, pressed_command
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.game.words import Vocabulary
 from codemojex.play.actions import chats
@@ -40,6 +41,22 @@ class Press:
     message_id: int
     shown_at: int
     commands: frozenset[str] = frozenset()
+
+
+def read_press(raw: RawUpdate) -> Press | None:
+    """Return the press of a command's button; None for any other update."""
+    if not pressed_command(raw):
+        return None
+    query = part(raw, "callback_query")
+    message = part(query, "message")
+    shown_at = message.get("edit_date") or message.get("date")
+    keyboard = part(message, "reply_markup").get("inline_keyboard", ())
+    return Press(
+        str(query.get("id")),
+        message.get("message_id") or 0,
+        shown_at if isinstance(shown_at, int) else 0,
+        frozenset(button.get("callback_data", "") for row in keyboard for button in row),
+    )
 
 
 @dataclass(slots=True)

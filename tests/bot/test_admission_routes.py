@@ -379,7 +379,7 @@ async def test_every_route_gives_a_guess_the_same_outcome(harness, monkeypatch, 
 
     await _restore(harness, before)
     with monkeypatch.context() as patch:
-        patch.setattr("codemojex.bot.batch.parse_plain_message", lambda _: None)
+        patch.setattr("codemojex.bot.pending_updates.parse_plain_message", lambda _: None)
         assert await _play_in_chat(harness, updates) == [each.outcome for each in guesses]
     after_handlers = await _effects(harness)
 

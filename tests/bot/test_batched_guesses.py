@@ -114,7 +114,7 @@ async def _clear_database(store: Any) -> None:
 @pytest.mark.parametrize("seed", range(8))
 async def test_batched_guesses_give_the_same_rows_as_individual_ones(store, monkeypatch, seed):
     with monkeypatch.context() as alone:
-        alone.setattr("codemojex.bot.batch.parse_plain_message", lambda _: None)
+        alone.setattr("codemojex.bot.pending_updates.parse_plain_message", lambda _: None)
         wanted = await _play_script(store, seed)
     await _clear_database(store)
 

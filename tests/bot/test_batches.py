@@ -157,7 +157,7 @@ async def test_batch_of_group_guesses_inserts_the_player_once_and_no_room(harnes
 
 async def test_senders_are_loaded_once_per_batch(harness, monkeypatch):
     # Disable the batched path, so that every guess goes to a handler.
-    monkeypatch.setattr("codemojex.bot.batch.parse_plain_message", lambda _: None)
+    monkeypatch.setattr("codemojex.bot.pending_updates.parse_plain_message", lambda _: None)
     asked = []
 
     def spy(tx, ids):
@@ -205,7 +205,7 @@ async def test_quarantined_guess_can_be_sent_again(harness, monkeypatch):
 
 async def test_player_insert_rolled_back_by_a_quarantine_is_repeated_by_the_next_update(harness, monkeypatch):
     # Disable the batched path, so that every guess goes to a handler.
-    monkeypatch.setattr("codemojex.bot.batch.parse_plain_message", lambda _: None)
+    monkeypatch.setattr("codemojex.bot.pending_updates.parse_plain_message", lambda _: None)
     await harness.group(BO, "/new")
     calls = iter([True, False])
 

@@ -51,7 +51,9 @@ def request(
         }
         for (game_id, player_id), edit in edits.items()
     ]
-    rows.sort(key=itemgetter("chat_id", "card_id"))  # notifiers lock notices in this order too, which avoids deadlocks
+    rows.sort(
+        key=itemgetter("chat_id", "card_id")
+    )  # notifiers lock notices in this order too, which avoids deadlocks
     pending = tx.execute(_upsert_edits(tx.dialect.name), {"edits": rows, "now": now})
     return {
         (game_id, chat_id): NoticeRef(id, chat_id, Priority.DRAFT)

@@ -1,0 +1,73 @@
+"""Filter out chatter, floods and banned senders from in-memory state, before a batch runs its queries."""
+
+from __future__ import annotations
+
+from codemojex.bot.actors import sender_id, sent_at
+from codemojex.bot.costs import cost_of, cost_of_text
+from codemojex.bot.handlers import command_table
+from codemojex.bot.pending_updates import Charge, PendingUpdate
+from codemojex.bot.raw_updates import (
+    chat_of,
+    command_name,
+    text_of,
+)
+from codemojex.bot.router import Router, UpdateOutcome
+from codemojex.game.refusals import GameRefused
+from codemojex.play.actions import guesses, keyboard
+from codemojex.play.context import Session
+
+
+def screen(session: Session, router: Router, pending: PendingUpdate) -> UpdateOutcome | None:
+    """Apply the rate limits and access checks. Return the update's outcome if it needs no more processing."""
+    try:
+        outcome = _classify(session, router, pending)
+    except Exception:
+        return None  # `Batch` will parse the update again, hit the same error and quarantine it
+    if outcome is None and pending.charge is not None:
+        try:
+            session.rates.charge(*pending.charge)
+            _check_access(session, pending, pending.charge.actor_id)
+        except GameRefused as refusal:
+            pending.refusal, pending.plain_message, pending.key_tap = refusal, None, None
+            outcome = None if refusal.tell else UpdateOutcome.REFUSED
+    return outcome
+
+
+def _check_access(session: Session, pending: PendingUpdate, actor: int) -> None:
+    if pending.plain_message is not None:
+        session.check_access(actor, private=pending.plain_message.chat.id > 0)
+        return
+    if pending.key_tap is not None:
+        session.check_access(actor, private=pending.key_tap.actor.private)
+        return
+    command, is_private = (
+        command_table().find(command_name(pending.raw)),
+        chat_of(pending.raw).get("type") == "private",
+    )
+    session.check_access(actor, private=is_private, open_to_banned=bool(command and command.open_to_banned))
+
+
+def _classify(session: Session, router: Router, pending: PendingUpdate) -> UpdateOutcome | None:
+    """Set the update's handler and rate limit cost. Return its outcome if it needs no handler, otherwise None."""
+    if pending.key_tap is not None:
+        pending.charge = Charge(pending.key_tap.actor.id, keyboard.TAP_COST, session.now)
+        return None
+    message = pending.plain_message
+    if message is not None:
+        kinds = guesses.submit.cost
+        if not message.symbols:
+            kinds, pending.plain_message = (
+                cost_of_text(text_of(pending.raw), private=message.chat.id > 0),
+                None,
+            )
+            if not kinds:
+                return UpdateOutcome.HANDLED  # ordinary chatter in a group, which gets no reply
+        pending.charge = Charge(message.person.id, kinds, message.at)
+        return None
+    match = router.match(pending.raw, session.now)
+    if isinstance(match, UpdateOutcome):
+        return match
+    pending.match, update = match, match.update
+    if (actor := sender_id(update)) is not None:
+        pending.charge = Charge(actor, cost_of(update, match.handler), sent_at(update, session.now))
+    return None
