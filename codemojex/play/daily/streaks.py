@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import date, datetime, timedelta
@@ -12,7 +13,7 @@ from typing import Any
 from sqlalchemy import Connection, bindparam, func, select, true
 
 from codemojex.game.streaks import Run, extend_run
-from codemojex.store.schema import AnyRow, days
+from codemojex.store.schema import AnyRow, days, players
 from codemojex.store.statements import in_list, rows_from_json, upsert
 
 CALENDAR_WEEKS = 5
@@ -107,18 +108,43 @@ def _with_streaks(finishes: Sequence[Finish]) -> list[Finish]:
     return result
 
 
+@dataclass(frozen=True, slots=True)
+class StreakRecord:
+    """A player's latest run of dailies, which may have been broken since, and the length of their longest."""
+
+    run: Run | None = None
+    best: int = 0
+
+    def as_of(self, today: str) -> Streak:
+        """Return the streak as `load_streak` does."""
+        return Streak(0 if self.run is None else self.run.as_of(date.fromisoformat(today)), self.best)
+
+
 def load_streak(tx: Connection, player_id: int, today: str) -> Streak:
     """Return a player's streak as of ``today``. It is unbroken as long as finishing today would extend it."""
-    row = tx.execute(_SELECT_LATEST_STREAK, {"player": player_id}).one_or_none()
-    if row is None:
-        return Streak(0, 0)
-    return Streak(as_run(row).as_of(date.fromisoformat(today)), row.best)
+    return load_records(tx, [player_id])[player_id].as_of(today)
+
+
+def load_records(tx: Connection, player_ids: Collection[int]) -> defaultdict[int, StreakRecord]:
+    """Return the streak records by player id, in at most one statement."""
+    rows = tx.execute(_SELECT_STREAK_RECORDS, {"players": player_ids}) if player_ids else ()
+    return defaultdict(
+        StreakRecord, {row.id: StreakRecord(as_run(row), row.best) for row in rows if row.day is not None}
+    )
 
 
 def calendar(tx: Connection, player_id: int, today: str) -> str:
     """Return a `Mark` for each day from the player's first finish in the last `CALENDAR_WEEKS` weeks to ``today``."""
+    return calendars(tx, [player_id], today)[player_id]
+
+
+def calendars(tx: Connection, player_ids: Collection[int], today: str) -> dict[int, str]:
+    """Return each player's `calendar` by their id, in one statement."""
     last_day = date.fromisoformat(today)
-    return build_calendar(recent_finishes(tx, [player_id], last_day), last_day)
+    finishes_by_player: dict[int, list[Finish]] = {id: [] for id in player_ids}
+    for finish in recent_finishes(tx, player_ids, last_day):
+        finishes_by_player[finish.player_id].append(finish)
+    return {id: build_calendar(finishes, last_day) for id, finishes in finishes_by_player.items()}
 
 
 def recent_finishes(tx: Connection, player_ids: Collection[int], today: date) -> list[Finish]:
@@ -179,18 +205,15 @@ _SELECT_FINISHES_SINCE = (
     .where(in_list(days.c.player_id, "players"), days.c.day > bindparam("since"))
     .order_by(days.c.player_id, days.c.day)
 )
-_DAYS_ALIAS = days.alias()
-_BEST_STREAK = (
-    select(func.max(_DAYS_ALIAS.c.streak))
-    .where(_DAYS_ALIAS.c.player_id == bindparam("player"))
-    .scalar_subquery()
-)
-_SELECT_LATEST_STREAK = (
-    select(days.c.day, days.c.streak, days.c.freeze, _BEST_STREAK.label("best"))
-    .where(days.c.player_id == bindparam("player"))
-    .order_by(days.c.day.desc())
-    .limit(1)
-)
+_IS_OWN_DAY = days.c.player_id == players.c.id
+_SELECT_STREAK_RECORDS = select(
+    players.c.id,
+    select(func.max(days.c.streak)).where(_IS_OWN_DAY).label("best"),
+    *(
+        select(days.c[name]).where(_IS_OWN_DAY).order_by(days.c.day.desc()).limit(1).label(name)
+        for name in ("day", "streak", "freeze")
+    ),
+).where(in_list(players.c.id, "players"))
 
 
 @cache

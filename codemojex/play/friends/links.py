@@ -7,17 +7,19 @@ sender's id, and it expires, so a link in an old post does not stay open forever
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 from datetime import datetime, timedelta
-from typing import NamedTuple
+from functools import cache
+from typing import Any, NamedTuple
 
-from sqlalchemy import Connection, bindparam, delete, select, update
+from sqlalchemy import BigInteger, Connection, Text, bindparam, delete, select, true, update
 
 from codemojex.game.secret import RandomSource
 from codemojex.play.friends.friendships import Contact, as_contact, undecided_among
 from codemojex.play.rooms.members import CODE_ALPHABET
 from codemojex.store.engine import TryAgain
 from codemojex.store.schema import friend_links, players
-from codemojex.store.statements import upsert
+from codemojex.store.statements import in_list, rows_from_json, upsert
 
 LINK_LIFETIME_DAYS = 28
 LINK_LIFETIME = timedelta(days=LINK_LIFETIME_DAYS)
@@ -36,14 +38,24 @@ class Invitation(NamedTuple):
 
 def get_or_create_token(tx: Connection, player_id: int, now: datetime, rng: RandomSource) -> str:
     """Return a token that will remain valid for at least three weeks, unless the player revokes it."""
-    if token := tx.scalar(_SELECT_RECENT_TOKEN, {"player": player_id, "since": now - _REUSE_PERIOD}):
-        return str(token)
-    tx.execute(_DELETE_TOKENS.where(friend_links.c.created_at <= now - LINK_LIFETIME), {"player": player_id})
-    token = "".join(rng.sample(CODE_ALPHABET, _TOKEN_LENGTH))
-    statement = upsert(tx.dialect.name, friend_links).on_conflict_do_nothing().returning(friend_links.c.token)
-    if tx.scalar(statement, {"token": token, "player_id": player_id, "created_at": now}) is None:
-        raise TryAgain("the new friend link is already in use")
-    return token
+    return get_or_create_tokens(tx, [player_id], now, rng)[player_id]
+
+
+def get_or_create_tokens(
+    tx: Connection, player_ids: Collection[int], now: datetime, rng: RandomSource
+) -> dict[int, str]:
+    """Return `get_or_create_token` by player id, in at most three statements."""
+    rows = tx.execute(_SELECT_RECENT_TOKENS, {"players": player_ids, "since": now - _REUSE_PERIOD})
+    tokens = {row.player_id: row.token for row in rows}
+    new_tokens = {
+        id: "".join(rng.sample(CODE_ALPHABET, _TOKEN_LENGTH)) for id in player_ids if id not in tokens
+    }
+    if new_tokens:
+        tx.execute(_DELETE_EXPIRED_TOKENS, {"players": new_tokens.keys(), "until": now - LINK_LIFETIME})
+        links = [{"token": token, "player_id": id} for id, token in new_tokens.items()]
+        if len(tx.execute(_insert_links(tx.dialect.name), {"links": links, "now": now}).all()) < len(links):
+            raise TryAgain("a new friend link is already in use")
+    return tokens | new_tokens
 
 
 def revoke_tokens(tx: Connection, player_id: int) -> None:
@@ -76,12 +88,24 @@ def open_invitation(tx: Connection, player_id: int, day: str, now: datetime) -> 
 _SELECT_INVITATION = select(players.c.invitation).where(
     players.c.id == bindparam("player"), players.c.invitation_day == bindparam("day")
 )
-_IS_OWN = friend_links.c.player_id == bindparam("player")
+_IS_LISTED = in_list(friend_links.c.player_id, "players")
 _IS_RECENT = friend_links.c.created_at > bindparam("since")
-_SELECT_RECENT_TOKEN = select(friend_links.c.token).where(_IS_OWN, _IS_RECENT).limit(1)
-_DELETE_TOKENS = delete(friend_links).where(_IS_OWN)
+_SELECT_RECENT_TOKENS = select(friend_links.c.player_id, friend_links.c.token).where(_IS_LISTED, _IS_RECENT)
+_DELETE_EXPIRED_TOKENS = delete(friend_links).where(
+    _IS_LISTED, friend_links.c.created_at <= bindparam("until")
+)
+_DELETE_TOKENS = delete(friend_links).where(friend_links.c.player_id == bindparam("player"))
 _SELECT_SENDER = (
     select(players.c.id, players.c.first_name, players.c.last_name)
     .join(friend_links, friend_links.c.player_id == players.c.id)
     .where(friend_links.c.token == bindparam("token"), _IS_RECENT, players.c.banned_at.is_(None))
 )
+
+
+@cache
+def _insert_links(dialect: str) -> Any:
+    row = rows_from_json(dialect, "links", token=Text(), player_id=BigInteger())
+    row["created_at"] = bindparam("now", type_=friend_links.c.created_at.type)
+    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
+    statement = upsert(dialect, friend_links).from_select(list(row), select(*row.values()).where(true()))
+    return statement.on_conflict_do_nothing().returning(friend_links.c.token)

@@ -108,6 +108,11 @@ def recent_rivalries(tx: Connection, player_id: int, limit: int) -> list[Rivalry
     return [rivalry for rival_id in rivals if (rivalry := find_rivalry(tx, player_id, rival_id)) is not None]
 
 
+def players_with_duels(tx: Connection, player_ids: Collection[int]) -> set[int]:
+    """Return those of the given players who have finished a duel, in at most one statement."""
+    return set(tx.scalars(_duellists_query(), {"players": player_ids})) if player_ids else set()
+
+
 def standings(tx: Connection, player_id: int, limit: int) -> list[Standing]:
     """Return up to ``limit`` of a player's rivalries with their details, in at most three statements.
 
@@ -268,6 +273,11 @@ def _rivals_by_priority_query() -> AnySelect:
         .order_by(received_count.desc(), last_duel_id.desc())
         .limit(bindparam("limit"))
     )
+
+
+@cache
+def _duellists_query() -> AnySelect:
+    return select(_duels_subquery(pair=False, many=True).c.player_id).distinct()
 
 
 @cache

@@ -32,9 +32,9 @@ def mark_finished(tx: Connection, player_ids: Collection[int], day: str) -> None
     tx.execute(_MARK_FINISHED, {"players": player_ids, "day": day})
 
 
-def record_interest(tx: Connection, player_id: int) -> None:
-    """Record that a player has shared a link or asked about their friends, which answers all earlier reports."""
-    tx.execute(_RESET_IGNORED, {"player": player_id})
+def record_interest(tx: Connection, *player_ids: int) -> None:
+    """Record that players have shared a link or asked about their friends, which answers all earlier reports."""
+    tx.execute(_RESET_IGNORED, {"players": player_ids})
 
 
 def joined_ids(tx: Connection, player_id: int, friend_ids: Collection[int], day: str) -> set[int]:
@@ -93,4 +93,8 @@ _SELECT_JOINED = select(friendships.c.player_id).where(
 )
 _IS_PLAYER = players.c.id == bindparam("player")
 _SELECT_PLAYER = select(players).where(_IS_PLAYER)
-_RESET_IGNORED = update(players).where(_IS_PLAYER, players.c.reports_ignored > 0).values(reports_ignored=0)
+_RESET_IGNORED = (
+    update(players)
+    .where(in_list(players.c.id, "players"), players.c.reports_ignored > 0)
+    .values(reports_ignored=0)
+)

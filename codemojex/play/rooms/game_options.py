@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from sqlalchemy import Connection, bindparam, exists, select
+from sqlalchemy import ColumnElement, Connection, bindparam, exists, select
 
 from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Level
 from codemojex.game.modes import DEFAULT_MODE, Mode
@@ -13,7 +13,7 @@ from codemojex.play.people.players import Player
 from codemojex.play.people.preferences import ChosenSettings, chosen
 from codemojex.play.rooms.games import GameOptions, check_minutes
 from codemojex.play.rooms.rooms import Room, RoomKind
-from codemojex.store.schema import finishes, games, rooms
+from codemojex.store.schema import AnySelect, finishes, games, rooms
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,8 +68,14 @@ def options_for(
     chosen_mode: str | None,
     defaults: RequestedOptions,
     requested: RequestedOptions | None = None,
+    *,
+    last_level: Level | None = None,
 ) -> GameOptions:
-    """Return the same options as `resolve_options`, but for a player or a room that may not be stored yet."""
+    """Return the same options as `resolve_options`, but for a player or a room that may not be stored yet.
+
+    Args:
+        last_level: the level of the last game, if it has already been read.
+    """
     in_group = room.chat_id is not None and not room.alone
     if in_group and room.chat_id is not None:
         settings = chosen(tx, room.chat_id, room.thread_id)
@@ -78,8 +84,10 @@ def options_for(
     options = (
         (requested or RequestedOptions()).with_defaults(_from_settings(settings)).with_defaults(defaults)
     )
-    level = options.level or (
-        last_level_in_room(tx, room.id) if in_group else last_level_of_player(tx, player_id)
+    level = (
+        options.level
+        or last_level
+        or (last_level_in_room(tx, room.id) if in_group else last_level_of_player(tx, player_id))
     )
     return GameOptions(level, options.mode or DEFAULT_MODE, options.theme or DEFAULT_THEME, options.minutes)
 
@@ -101,6 +109,20 @@ def last_level_of_player(tx: Connection, player_id: int) -> Level:
     return Level.FIRST if level is None else Level(level)
 
 
+def last_level_query(player_id: ColumnElement[int]) -> AnySelect:
+    """Return the query of `last_level_of_player`, which can also be a subquery."""
+    # Dailies and group games are left out, because the player did not choose their level.
+    return (
+        select(games.c.level)
+        .join(finishes, finishes.c.game_id == games.c.id)
+        .join(rooms, rooms.c.id == games.c.room_id)
+        .where(finishes.c.player_id == player_id)
+        .where(rooms.c.kind.in_([RoomKind.PRIVATE, RoomKind.LINK]))
+        .order_by(finishes.c.closed_at.desc(), finishes.c.game_id.desc())
+        .limit(1)
+    )
+
+
 def last_level_in_room(tx: Connection, room_id: int) -> Level:
     """Return the level of the last game played in a group, or `Level.FIRST` if there is none."""
     level = tx.execute(_SELECT_LAST_LEVEL_IN_ROOM, {"room": room_id}).scalar_one_or_none()
@@ -113,13 +135,4 @@ _SELECT_LAST_LEVEL_IN_ROOM = (
     .order_by(games.c.id.desc())
     .limit(1)
 )
-# Dailies and group games are left out, because the player did not choose their level.
-_SELECT_LAST_LEVEL_OF_PLAYER = (
-    select(games.c.level)
-    .join(finishes, finishes.c.game_id == games.c.id)
-    .join(rooms, rooms.c.id == games.c.room_id)
-    .where(finishes.c.player_id == bindparam("player"))
-    .where(rooms.c.kind.in_([RoomKind.PRIVATE, RoomKind.LINK]))
-    .order_by(finishes.c.closed_at.desc(), finishes.c.game_id.desc())
-    .limit(1)
-)
+_SELECT_LAST_LEVEL_OF_PLAYER = last_level_query(bindparam("player"))
