@@ -16,6 +16,7 @@ from codemojex.play.actions.miniapp import games as app_games
 from codemojex.play.actions.miniapp import reviews as app_reviews
 from codemojex.play.actions.miniapp import rooms as app_rooms
 from codemojex.play.actions.miniapp import views as app_views
+from codemojex.play.actions.miniapp.access import game_snapshots
 from codemojex.play.admission import app_keys, enqueued, routing, updates
 from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.aids import drafts, hints
@@ -285,7 +286,7 @@ async def test_app_queries_use_indexes_when_planned_on_a_new_postgresql_database
     app = App(new_runner(store, dispatched := Dispatched()), dispatched)
     solo, group = await app.solo(), await app.group()
     with plans.record_statements(store) as sent:
-        await app.batch(app_views.game_snapshots, [(in_app.ADA, solo), (in_app.in_group(in_app.ADA), group)])
+        await app.batch(game_snapshots, [(in_app.ADA, solo), (in_app.in_group(in_app.ADA), group)])
         await app.batch(app_views.versions, [(in_app.ADA, solo)])
         await store.read(lambda tx: app_keys.find_admitted(tx, [(1, 1)]))
 

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from codemojex.game.refusals import GameRefused
 from codemojex.play.actions.miniapp import views
-from codemojex.play.actions.miniapp.access import access_refusal
+from codemojex.play.actions.miniapp.access import access_refusal, game_snapshots
 from codemojex.play.actions.miniapp.types import GameSnapshot, RoomSnapshot, Version
 from codemojex.play.actions.types import Actor, Session
 
@@ -47,7 +47,7 @@ def read_outlines(session: Session, watches: Sequence[Watch]) -> list[Outline | 
 
 def snapshots(session: Session, watches: Sequence[Watch]) -> list[Snapshot | GameRefused]:
     """Return a `Snapshot` for each `Watch`, or the refusal if its actor has no access."""
-    games = iter(views.game_snapshots(session, [(actor, id) for actor, id in watches if id is not None]))
+    games = iter(game_snapshots(session, [(actor, id) for actor, id in watches if id is not None]))
     results: list[Snapshot | GameRefused] = []
     for watch, outline in zip(watches, read_outlines(session, watches), strict=True):
         game = None if watch.game_id is None else next(games)

@@ -6,9 +6,11 @@ import hmac
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
+from codemojex.game.calendar import day_in_play
 from codemojex.play.actions.action import action
+from codemojex.play.actions.batching import NotBatched
 from codemojex.play.actions.miniapp.access import require_seat
-from codemojex.play.context import Context
+from codemojex.play.context import Context, Session
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
 from codemojex.play.friends import comparison, friendships, links, rivalries
@@ -17,6 +19,8 @@ from codemojex.play.friends.friendships import AddOutcome, Contact
 from codemojex.play.outbox import reports
 from codemojex.play.rooms import members
 from codemojex.play.views import boards
+from codemojex.play.views.miniapp import profiles
+from codemojex.play.views.miniapp.profiles import Profile
 from codemojex.play.views.miniapp.snapshots import GameKind
 
 _MAX_SUGGESTIONS = 5
@@ -94,6 +98,27 @@ def overview(ctx: Context, day: str | None = None) -> FriendsView:
         suggestions=suggestions,
         keys={id: _key(ctx, id) for id in listed_ids},
     )
+
+
+def overview_many(session: Session, contexts: Sequence[Context]) -> list[FriendsView | NotBatched]:
+    """Return the `overview` of each actor who has nobody to list, as most people in a crowd do.
+
+    This runs a constant number of statements. The caller checks the actors' access.
+    """
+    profile_by_id = profiles.read(session.tx, {ctx.actor.id for ctx in contexts})
+    keys = [
+        (ctx.actor.id, day_in_play(profile_by_id[ctx.actor.id].sender.daily, ctx.at, ctx.rules.tz))
+        for ctx in contexts
+    ]
+    attempts = profiles.daily_attempts(session.tx, {key for key in keys if _is_alone(profile_by_id[key[0]])})
+    finished_days = {day for (_, day), attempt in attempts.items() if attempt.has_finished}
+    distributions = {day: comparison.distribution(session.tx, day) for day in finished_days}
+    return [
+        FriendsView(day, [], distributions[day] if attempts[id, day].has_finished else None, [], [], [], {})
+        if _is_alone(profile_by_id[id])
+        else NotBatched()
+        for id, day in keys
+    ]
 
 
 @action()
@@ -200,6 +225,10 @@ def _add(ctx: Context, contact: Contact | None, *, invited: bool = False) -> Add
 def _other_sender(ctx: Context, token: str) -> Contact | None:
     sender = links.find_sender(ctx.tx, token, ctx.now)
     return None if sender is None or sender.player_id == ctx.actor.id else sender
+
+
+def _is_alone(profile: Profile) -> bool:
+    return not (profile.has_contacts or profile.has_rivals or profile.sender.is_in_room)
 
 
 def _acquaintances(ctx: Context) -> list[Contact]:

@@ -8,6 +8,7 @@ from enum import Enum, auto
 from codemojex.game.refusals import NoSuchGame, NotYourGame
 from codemojex.play.actions.action import action
 from codemojex.play.actions.miniapp import views
+from codemojex.play.actions.miniapp.sessions import DailyState
 from codemojex.play.context import Context
 from codemojex.play.views.miniapp.snapshots import GameKind
 
@@ -35,7 +36,7 @@ def destination(ctx: Context, game_id: int | None) -> Destination:
         return Destination.SOLO
     if kind is GameKind.ROOM and session.room is not None and session.room.game_id == game_id:
         return Destination.RACE
-    if session.opens_daily and session.daily is not views.DailyState.FINISHED:
+    if session.opens_daily and session.daily is not DailyState.FINISHED:
         return Destination.DAILY
     if session.game is not None:
         return Destination.CURRENT_GAME

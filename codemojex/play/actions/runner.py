@@ -15,7 +15,8 @@ from sqlalchemy import Connection
 from codemojex.game.admission import RateLimit
 from codemojex.game.refusals import Banned, GameRefused, GuessRefused
 from codemojex.play.actions.action import Action
-from codemojex.play.actions.batching import SharedTransactions
+from codemojex.play.actions.batching import NotBatched, SharedTransactions
+from codemojex.play.actions.crowds import CROWD_ACTIONS, Request
 from codemojex.play.actions.miniapp import guesses as app_guesses
 from codemojex.play.actions.miniapp.guesses import AppGuess
 from codemojex.play.admission.guesses import Receipt
@@ -33,7 +34,7 @@ GATE_MAX_AGE_S = 2.0
 """How long a process caches the bans and the maintenance mode, and so how long a change takes to apply."""
 
 _ACTION_BATCH_SIZE = 8  # small, because on SQLite each action's statements block the event loop
-_GUESS_BATCH_SIZE = 100
+_CROWD_BATCH_SIZE = 100  # for guesses and `CROWD_ACTIONS`, whose batches share their statements
 # The pause between batches of guesses or reads. A pause makes batches larger, which saves CPU time: much of the cost is
 # per batch, and a batch of guesses stays together through the queue, the worker and the event streams.
 _BATCH_INTERVAL_S = 0.04
@@ -55,11 +56,22 @@ class Runner:
         concurrency = _POSTGRES_CONCURRENT_BATCHES if store.file is None else 1
         commit_writes = partial(self._commit, _call_each)
         self._writes = SharedTransactions(commit_writes, _ACTION_BATCH_SIZE, concurrency=concurrency)
-        self._reads = SharedTransactions(self._read_each, _ACTION_BATCH_SIZE, _BATCH_INTERVAL_S, concurrency)
-        self._guesses = SharedTransactions(
-            partial(self._commit, _submit_all), _GUESS_BATCH_SIZE, _BATCH_INTERVAL_S
+        self._reads = SharedTransactions(
+            partial(self._read, _call_each), _ACTION_BATCH_SIZE, _BATCH_INTERVAL_S, concurrency
         )
+        self._guesses = SharedTransactions(
+            partial(self._commit, _submit_all), _CROWD_BATCH_SIZE, _BATCH_INTERVAL_S
+        )
+        self._crowds: dict[tuple[object, int], SharedTransactions[Request, Any]] = {
+            (crowd.action.apply, crowd.argument_count): SharedTransactions(
+                partial(self._read if crowd.action.read_only else self._commit, crowd),
+                _CROWD_BATCH_SIZE,
+                _BATCH_INTERVAL_S,
+            )
+            for crowd in CROWD_ACTIONS
+        }
         self._queues: list[SharedTransactions[Any, Any]] = [self._reads, self._writes, self._guesses]
+        self._queues += self._crowds.values()
 
     @property
     def waited_s(self) -> float:
@@ -74,11 +86,17 @@ class Runner:
     async def run(self, actor: Actor, action: Action[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:
         """Run one action and return its result once it is committed. Concurrent calls share a transaction.
 
+        In the Mini App, concurrent calls of one of the `CROWD_ACTIONS` also share their SQL statements.
+
         Raises:
             GuessRefused, GameRefused: the action was refused. What it wrote before refusing is committed.
             StoreError: the database failed. The transaction may have committed.
         """
         at = self.charge(actor, action.cost)
+        if actor.in_app and not kwargs and (crowd := self._crowds.get((action.apply, len(args)))):
+            outcome: R | Refusal | NotBatched = await crowd.run(actor.id, Request(actor, at, args))
+            if not isinstance(outcome, NotBatched):
+                return _raise_if_refused(outcome)
 
         def work(session: Session) -> R | Refusal:
             try:
@@ -179,8 +197,8 @@ class Runner:
             self.after.reread()
             raise
 
-    async def _read_each(self, calls: Sequence[Callable[[Session], Any]]) -> list[Any]:
-        return await self.read(partial(_call_each, calls=calls), durable=True)
+    async def _read(self, apply: Callable[[Session, Sequence[T]], R], requests: Sequence[T]) -> R:
+        return await self.read(lambda session: apply(session, requests), durable=True)
 
     async def _recent_gate(self) -> Gate:
         if time.monotonic() - self._gate_loaded_at > GATE_MAX_AGE_S:

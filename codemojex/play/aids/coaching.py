@@ -13,7 +13,7 @@ from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, Text, bindparam, func, or_, select, update
+from sqlalchemy import BigInteger, Connection, Text, bindparam, func, or_, select, update
 
 from codemojex.game.calendar import day_before
 from codemojex.game.modes import Mode
@@ -24,8 +24,8 @@ from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameState, GameView
-from codemojex.store.schema import coachings, finishes, games, guesses, hints, rooms
-from codemojex.store.statements import in_list, upsert
+from codemojex.store.schema import AnyRow, coachings, finishes, games, guesses, hints, rooms
+from codemojex.store.statements import in_list, rows_from_json, upsert
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,7 +36,7 @@ class Question:
         is_help: the player is still playing, so the answer counts as help rather than a review.
         thread_id: the topic of their private chat to answer in, or 0.
         edits: the id of the message in that chat that the answer replaces.
-        in_app: it was asked in the Mini App, which reads the answer with `review_state`. No message is sent.
+        in_app: it was asked in the Mini App, which reads the answer with `review_states`. No message is sent.
     """
 
     game_id: int
@@ -107,17 +107,26 @@ def ask(tx: Connection, question: Question, mint: Mint, now: datetime) -> None:
 
     A question from the chat replaces an unanswered one from the app, because its answer serves both.
     """
-    values = {
-        "game_id": question.game_id,
-        "player_id": question.player_id,
-        "job_id": mint("JOB"),
-        "helped": question.is_help,
-        "thread_id": question.thread_id,
-        "edits": question.edits,
-        "in_app": question.in_app,
-        "asked_at": now,
-    }
-    tx.execute(_upsert_question(tx.dialect.name), values)
+    ask_all(tx, [question], mint, now)
+
+
+def ask_all(tx: Connection, questions: Collection[Question], mint: Mint, now: datetime) -> None:
+    """Store questions as `ask` does, in one round trip. They are written in a fixed order, to avoid deadlocks."""
+    rows = [
+        {
+            "game_id": question.game_id,
+            "player_id": question.player_id,
+            "job_id": mint("JOB"),
+            "helped": question.is_help,
+            "thread_id": question.thread_id,
+            "edits": question.edits,
+            "in_app": question.in_app,
+            "asked_at": now,
+        }
+        for question in sorted(questions, key=lambda each: (each.player_id, each.game_id))
+    ]
+    if rows:
+        tx.execute(_upsert_question(tx.dialect.name), rows)
 
 
 def pending_jobs(tx: Connection, limit: int) -> list[GuessJob]:
@@ -156,14 +165,17 @@ def answer(tx: Connection, job_id: str, draft: NewNotice, mint: Mint, now: datet
     return [] if answered_row is None or answered_row.in_app else outbox.write_many(tx, mint, now, [draft])
 
 
-def review_state(tx: Connection, game_id: int, player_id: int) -> ReviewState:
-    """Return the state of a player's review of a game."""
-    row = tx.execute(_SELECT_REVIEW, {"game": game_id, "player": player_id}).one_or_none()
-    if row is None:
-        return ReviewState()
+def review_states(tx: Connection, keys: Collection[tuple[int, int]]) -> dict[tuple[int, int], ReviewState]:
+    """Return the states of reviews by (game id, player id), in at most one statement."""
+    seats = [{"game_id": game_id, "player_id": player_id} for game_id, player_id in keys]
+    rows = tx.execute(_reviews_query(tx.dialect.name), {"seats": seats}) if seats else ()
+    return {(row.game_id, row.player_id): _as_review_state(row) for row in rows}
+
+
+def _as_review_state(row: AnyRow) -> ReviewState:
     if row.review is not None:
         return ReviewState(json.loads(row.review))
-    return ReviewState(pending=row.pending, failed=row.in_app and not row.pending)
+    return ReviewState(pending=bool(row.pending), failed=bool(row.in_app) and not row.pending)
 
 
 def clear_failure(tx: Connection, game_id: int, player_id: int) -> None:
@@ -215,6 +227,16 @@ def is_over(tx: Connection, game: GameView, player_id: int, today: str) -> bool:
 
 
 @cache
+def _reviews_query(dialect: str) -> Any:
+    given = rows_from_json(dialect, "seats", game_id=BigInteger(), player_id=BigInteger())
+    seat = select(*given.values()).offset(0).subquery("seat").c
+    # Subqueries, not a join: PostgreSQL estimates 100 input rows, and would scan the whole table to join it.
+    is_own = coachings.c.game_id == seat.game_id, coachings.c.player_id == seat.player_id
+    columns = {"review": coachings.c.review, "in_app": coachings.c.in_app, "pending": _IS_UNANSWERED}
+    return select(*seat, *(select(column).where(*is_own).label(name) for name, column in columns.items()))
+
+
+@cache
 def _upsert_question(dialect: str) -> Any:
     statement = upsert(dialect, coachings)
     changes = {
@@ -263,9 +285,6 @@ _MARK_ANSWERED = (
     .returning(coachings.c.in_app)
 )
 _PLAYER_ROW = coachings.c.game_id == bindparam("game"), coachings.c.player_id == bindparam("player")
-_SELECT_REVIEW = select(coachings.c.review, coachings.c.in_app, _IS_UNANSWERED.label("pending")).where(
-    *_PLAYER_ROW
-)
 _SELECT_HELPED_PLAYERS = select(coachings.c.game_id, coachings.c.player_id).where(
     in_list(coachings.c.game_id, "games"), coachings.c.helped
 )

@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
 from typing import NamedTuple
 
-from sqlalchemy import ColumnElement, Connection, FromClause, and_, bindparam, exists, func, select
+from sqlalchemy import ColumnElement, Connection, FromClause, and_, exists, func, select
 
 from codemojex.game.consistency import (
     Contradiction,
@@ -31,7 +31,7 @@ from codemojex.play.people.preferences import checks_drafts
 from codemojex.play.rooms.games import COLUMNS, GameView, as_view
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.boards import BoardRow, FeedLine, boards, guesses_by_card
-from codemojex.store.predicates import is_crack
+from codemojex.store.predicates import any_row, is_crack
 from codemojex.store.records import fetch
 from codemojex.store.schema import (
     AnySelect,
@@ -214,19 +214,12 @@ def _add_daily_goals(tx: Connection, views: dict[int, CardView]) -> None:
             )
 
 
-def is_learning(tx: Connection, player_id: int, game_id: int | None) -> bool:
-    """Return `CardView.learning` for a player's current game, or for their next one if ``game_id`` is None."""
-    return bool(tx.execute(_SELECT_IS_LEARNING, {"player": player_id, "game": game_id or 0}).scalar_one())
-
-
-def has_played(tx: Connection, player_id: int) -> bool:
-    """Return whether a player has ever guessed in their private chat or in the Mini App."""
-    return bool(tx.execute(_SELECT_HAS_PLAYED, {"player": player_id}).scalar_one())
-
-
-def _is_learning_condition(game: ColumnElement[int], player: ColumnElement[int]) -> ColumnElement[bool]:
-    has_played_before = exists().where(guesses.c.chat_id == player, guesses.c.game_id != game)
-    has_skipped_tips = exists().where(told_once.c.chat_id == player, told_once.c.subject == NO_TIPS_SUBJECT)
+def is_learning_condition(game: ColumnElement[int], player: ColumnElement[int]) -> ColumnElement[bool]:
+    """Return the SQL expression for `CardView.learning`."""
+    has_played_before = any_row(guesses.c.chat_id, guesses.c.chat_id == player, guesses.c.game_id != game)
+    has_skipped_tips = any_row(
+        told_once.c.chat_id, told_once.c.chat_id == player, told_once.c.subject == NO_TIPS_SUBJECT
+    )
     return ~has_played_before & ~has_skipped_tips
 
 
@@ -243,7 +236,7 @@ def _card_query() -> AnySelect:
         select(*COLUMNS, cards.c.id.label("card"), player, cards.c.topic)
         .add_columns(rooms.c.kind, rooms.c.code, rooms.c.day)
         .add_columns(drafts.c.symbols, drafts.c.version, is_solved.label("solved"), has_pins.label("pins"))
-        .add_columns(and_(player.is_not(None), _is_learning_condition(game, player)).label("learning"))
+        .add_columns(and_(player.is_not(None), is_learning_condition(game, player)).label("learning"))
         .add_columns(*hint_columns(game, player), games.c.challenge_id.is_not(None).label("challenge"))
         .add_columns(select(func.count()).where(*own_guesses).scalar_subquery().label("used"))
         .add_columns(
@@ -272,5 +265,3 @@ def _count_later_messages(table: FromClause, *conditions: ColumnElement[bool]) -
 
 
 _SELECT_CARD_ROWS = _card_query()
-_SELECT_HAS_PLAYED = select(exists().where(guesses.c.chat_id == bindparam("player")))
-_SELECT_IS_LEARNING = select(_is_learning_condition(bindparam("game"), bindparam("player")))

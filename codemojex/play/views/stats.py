@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, fields, replace
 from datetime import datetime
 from functools import reduce
 
-from sqlalchemy import Connection, bindparam, case, func, or_, select, union_all
+from sqlalchemy import Connection, Executable, bindparam, case, func, or_, select, union_all
 
 from codemojex.game.duels import DuelScore
 from codemojex.game.keyboards import Level
@@ -27,6 +27,7 @@ from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.boards import FeedLine, delivered_guesses
 from codemojex.store.predicates import IS_CLOSED
 from codemojex.store.schema import AnyRow, finishes, games, rooms, seasons, sums, totals
+from codemojex.store.statements import in_list
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,7 +128,7 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
         today: the local day; a streak that ended before yesterday is broken.
     """
     view = replace(
-        _settled_results(tx, player_id, today),
+        _settled_results(tx, [player_id], today)[player_id],
         trend=trend.load_trend(tx, player_id),
         totals=Totals(*tx.execute(_SELECT_TOTALS, {"player": player_id}).one_or_none() or ()),
         duels=rivalries.total_score(tx, player_id),
@@ -135,18 +136,34 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
     return reduce(_with_daily, unsettled.of(tx, player_id), view)
 
 
-def basic_stats(tx: Connection, player_id: int, today: str) -> StatsView:
-    """Return `stats` with an empty ``trend``, ``totals`` and ``duels``, which saves three statements."""
-    view = reduce(_with_daily, unsettled.of(tx, player_id), _settled_results(tx, player_id, today))
-    return replace(view, totals=Totals())
+def basic_stats(tx: Connection, player_ids: Collection[int], today: str) -> dict[int, StatsView]:
+    """Return each player's `stats` with an empty ``trend``, ``totals`` and ``duels``, in at most five statements."""
+    dailies = unsettled.of_players(tx, player_ids)
+    return {
+        id: replace(reduce(_with_daily, dailies[id], view), totals=Totals())
+        for id, view in _settled_results(tx, player_ids, today).items()
+    }
 
 
-def _settled_results(tx: Connection, player_id: int, today: str) -> StatsView:
-    params = {"player": player_id}
-    season_rows = tx.execute(_SELECT_ALL_TIME_SEASONS, params).all()
+def _settled_results(tx: Connection, player_ids: Collection[int], today: str) -> dict[int, StatsView]:
+    season_rows = _rows_by_player(tx, _SELECT_ALL_TIME_SEASONS, player_ids)
+    level_rows = _rows_by_player(tx, _SELECT_RESULTS_BY_LEVEL, player_ids)
+    records = streaks.load_records(tx, player_ids)
+    return {id: _as_view(season_rows[id], level_rows[id], records[id].as_of(today)) for id in player_ids}
+
+
+def _rows_by_player(
+    tx: Connection, query: Executable, player_ids: Collection[int]
+) -> dict[int, list[AnyRow]]:
+    rows: dict[int, list[AnyRow]] = {id: [] for id in player_ids}
+    for row in tx.execute(query, {"players": player_ids}):
+        rows[row.player_id].append(row)
+    return rows
+
+
+def _as_view(season_rows: Collection[AnyRow], level_rows: Collection[AnyRow], streak: Streak) -> StatsView:
     groups = [row for row in season_rows if row.scope != GLOBAL_SCOPE]
     levels: dict[Level, tuple[dict[int, int], list[int]]] = {}
-    level_rows = tx.execute(_SELECT_RESULTS_BY_LEVEL, params).all()
     for row in level_rows:
         crack_counts, miss_counts = levels.setdefault(Level(row.level), ({}, []))
         if row.cracked:
@@ -160,7 +177,7 @@ def _settled_results(tx: Connection, player_id: int, today: str) -> StatsView:
         ),
         group_games=sum(row.games for row in groups),
         group_wins=sum(row.wins for row in groups),
-        streak=streaks.load_streak(tx, player_id, today),
+        streak=streak,
         unrated=sum(row.unrated for row in level_rows),
     )
 
@@ -274,24 +291,23 @@ def replay(
     return game, delivered_guesses(tx, game, player_id)
 
 
-_BELONGS_TO_PLAYER = finishes.c.player_id == bindparam("player")
-_SELECT_ALL_TIME_SEASONS = select(seasons.c.scope, seasons.c.rating, seasons.c.games, seasons.c.wins).where(
-    seasons.c.player_id == bindparam("player"), seasons.c.period == ALL_TIME
-)
+_SELECT_ALL_TIME_SEASONS = select(
+    seasons.c.player_id, seasons.c.scope, seasons.c.rating, seasons.c.games, seasons.c.wins
+).where(in_list(seasons.c.player_id, "players"), seasons.c.period == ALL_TIME)
 _SELECT_RESULTS_BY_LEVEL = union_all(
     select(games.c.level, finishes.c.cracked, finishes.c.guesses, func.count().label("games"))
-    .add_columns(func.count().filter(finishes.c.moved.is_(None)).label("unrated"))
+    .add_columns(func.count().filter(finishes.c.moved.is_(None)).label("unrated"), finishes.c.player_id)
     .join(games, games.c.id == finishes.c.game_id)
     .join(rooms, rooms.c.id == games.c.room_id)
     .where(
-        _BELONGS_TO_PLAYER,
+        in_list(finishes.c.player_id, "players"),
         finishes.c.moved.is_not(None) | games.c.challenge_id.is_not(None) | IS_UNRATED_RESULT,
     )
-    .group_by(games.c.level, finishes.c.cracked, finishes.c.guesses),
+    .group_by(finishes.c.player_id, games.c.level, finishes.c.cracked, finishes.c.guesses),
     # Totals of the games that retention has deleted. Challenge games are never deleted.
     select(sums.c.level, sums.c.guesses > 0, sums.c.guesses, sums.c.games)
-    .add_columns(case((sums.c.scope == UNRATED_SCOPE, sums.c.games), else_=0))
-    .where(sums.c.scope.in_([GLOBAL_SCOPE, UNRATED_SCOPE]), sums.c.player_id == bindparam("player")),
+    .add_columns(case((sums.c.scope == UNRATED_SCOPE, sums.c.games), else_=0), sums.c.player_id)
+    .where(sums.c.scope.in_([GLOBAL_SCOPE, UNRATED_SCOPE]), in_list(sums.c.player_id, "players")),
 ).order_by("guesses")
 _SELECT_TOTALS = select(*(totals.c[each.name] for each in fields(Totals))).where(
     totals.c.player_id == bindparam("player")
@@ -304,7 +320,7 @@ _SELECT_HISTORY = (
     .add_columns(or_(games.c.challenge_id.is_not(None), games.c.rematch_of.is_not(None)).label("challenge"))
     .join(games, games.c.id == finishes.c.game_id)
     .join(rooms, rooms.c.id == games.c.room_id)
-    .where(_BELONGS_TO_PLAYER)
+    .where(finishes.c.player_id == bindparam("player"))
     .order_by(finishes.c.closed_at.desc(), finishes.c.game_id.desc())
     .limit(bindparam("max_rows"))
     .offset(bindparam("before"))

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from typing import TypeVar
 
 from codemojex.game.refusals import GameRefused, NotAPlayer
 from codemojex.play.context import Actor, Context, Session
 from codemojex.play.views.miniapp import games, seats
 from codemojex.play.views.miniapp.seats import Claim, Seat
 from codemojex.play.views.miniapp.snapshots import GameKind, GameSnapshot
+
+_R = TypeVar("_R")
 
 
 def access_refusal(session: Session, actor: Actor) -> GameRefused | None:
@@ -37,15 +40,30 @@ def require_seat(ctx: Context, game_id: int) -> Seat:
     Raises:
         NoSuchGame, NotYourGame: see `seats.find`.
     """
-    [seat] = find_seats(ctx.session, [(ctx.actor, game_id)])
-    if isinstance(seat, GameRefused):
-        raise seat
-    return seat
+    return only_result(find_seats(ctx.session, [(ctx.actor, game_id)]))
+
+
+def only_result(outcomes: Sequence[_R | GameRefused]) -> _R:
+    """Return the result of a batch of one request, or raise its refusal."""
+    [outcome] = outcomes
+    if isinstance(outcome, GameRefused):
+        raise outcome
+    return outcome
 
 
 def snapshot(ctx: Context, game_id: int) -> GameSnapshot:
     """Return a game as the actor sees it now. Raises the same errors as `require_seat`."""
     return games.snapshots(ctx.tx, [require_seat(ctx, game_id)], ctx.now, ctx.rules.tz)[0]
+
+
+def game_snapshots(
+    session: Session, watchers: Sequence[tuple[Actor, int]]
+) -> list[GameSnapshot | GameRefused]:
+    """Return the snapshot or the refusal for each (actor, game id) pair, in a constant number of SQL statements."""
+    found_seats = find_seats(session, watchers)
+    allowed_seats = [seat for seat in found_seats if isinstance(seat, Seat)]
+    snapshots = iter(games.snapshots(session.tx, allowed_seats, session.now, session.rules.tz))
+    return [next(snapshots) if isinstance(seat, Seat) else seat for seat in found_seats]
 
 
 def in_private(ctx: Context) -> Context:

@@ -5,7 +5,7 @@ An action that takes a game id raises `NoSuchGame` or `NotYourGame` unless the a
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass
 from enum import StrEnum
@@ -13,6 +13,7 @@ from enum import StrEnum
 from codemojex.game.notes import Notes, check_notes
 from codemojex.game.refusals import (
     CannotGiveUpDaily,
+    GameRefused,
     HintOutOfOrder,
     NoHintsLeft,
     NothingToGiveUp,
@@ -23,17 +24,29 @@ from codemojex.game.refusals import (
 from codemojex.play.actions import challenges, endings, games, hints, sharing
 from codemojex.play.actions import daily as daily_actions
 from codemojex.play.actions.action import action
+from codemojex.play.actions.batching import NotBatched
 from codemojex.play.actions.challenges import ChallengeAccepted, RematchPending, RematchStarted, StillPlaying
 from codemojex.play.actions.daily import DailyAlreadyFinished
 from codemojex.play.actions.games import IfRunning, Queued
-from codemojex.play.actions.miniapp.access import context_for_seat, in_private, require_seat, snapshot
+from codemojex.play.actions.miniapp.access import (
+    context_for_seat,
+    find_seats,
+    in_private,
+    require_seat,
+    snapshot,
+)
 from codemojex.play.actions.sharing import SharedResult
 from codemojex.play.aids import hints as given_hints
 from codemojex.play.aids import notes as stored_notes
-from codemojex.play.context import Context
+from codemojex.play.context import Context, Session
 from codemojex.play.context.rate_limits import RateLimitKind
-from codemojex.play.friends import rivalries
+from codemojex.play.daily import puzzles
+from codemojex.play.friends import links, rivalries
+from codemojex.play.outbox import reports
+from codemojex.play.people import players
 from codemojex.play.rooms.game_options import RequestedOptions
+from codemojex.play.views import scorecards
+from codemojex.play.views.miniapp.seats import Seat
 from codemojex.play.views.miniapp.snapshots import GameKind, GameSnapshot
 
 
@@ -175,6 +188,37 @@ def share(ctx: Context, game_id: int) -> SharedResult:
     if shared_result is None:
         raise NothingToShare
     return shared_result
+
+
+def share_many(
+    session: Session, contexts: Sequence[Context], game_ids: Sequence[int]
+) -> list[SharedResult | GameRefused | NotBatched]:
+    """Return the result or the refusal of `share` for each daily, in a constant number of statements."""
+    tx = session.tx
+    seats = find_seats(session, [(ctx.actor, id) for ctx, id in zip(contexts, game_ids, strict=True)])
+    keys = {
+        (seat.player_id, seat.game.id) for seat in seats if isinstance(seat, Seat) and seat.day is not None
+    }
+    if keys:
+        players.lock_all(tx, {player_id for player_id, _ in keys})
+    results = puzzles.load_finished_dailies(tx, keys) if keys else {}
+    tokens: dict[int, str] = {}
+    if player_ids := sorted({player_id for player_id, _ in results}):
+        reports.record_interest(tx, *player_ids)
+        tokens = links.get_or_create_tokens(tx, player_ids, session.now, session.rules.rng)
+
+    def outcome(ctx: Context, seat: Seat) -> SharedResult | GameRefused | NotBatched:
+        if seat.day is None:
+            return NotBatched()
+        if (result := results.get((seat.player_id, seat.game.id))) is None:
+            return NothingToShare()
+        card = scorecards.daily_scorecard(result.shared, is_past=seat.day < ctx.today)
+        return SharedResult(card, friend_token=tokens[seat.player_id])
+
+    return [
+        outcome(ctx, seat) if isinstance(seat, Seat) else seat
+        for ctx, seat in zip(contexts, seats, strict=True)
+    ]
 
 
 _STATUS_BY_RESULT_TYPE = {

@@ -7,7 +7,7 @@ from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import BigInteger, Connection, bindparam, case, select
+from sqlalchemy import BigInteger, Connection, case, select
 
 from codemojex.game.calendar import daily_closes_at
 from codemojex.game.modes import feedback
@@ -72,11 +72,6 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
     return [snapshot(seat) for seat in seats]
 
 
-def last_guess_time(tx: Connection, game_id: int) -> datetime | None:
-    """Return when a game's latest guess was admitted, if it has one."""
-    return tx.execute(_SELECT_LAST_GUESS_TIME, {"game": game_id}).scalar_one_or_none()
-
-
 def _own_guesses(tx: Connection, seats: Sequence[Seat]) -> dict[tuple[int, int], list[OwnGuess]]:
     seats_by_key = {seat.key: seat for seat in seats}
     guesses_by_seat: dict[tuple[int, int], list[OwnGuess]] = {key: [] for key in seats_by_key}
@@ -100,12 +95,6 @@ _SELECT_OWN_GUESSES = (
     .add_columns(guesses.c.late)
     .where(pair_in_list_by_index(guesses.c.game_id, guesses.c.player_id, "seats"))
     .order_by(guesses.c.number)
-)
-_SELECT_LAST_GUESS_TIME = (
-    select(guesses.c.admitted_at)
-    .where(guesses.c.game_id == bindparam("game"))
-    .order_by(guesses.c.ordinal.desc())
-    .limit(1)
 )
 
 

@@ -17,8 +17,9 @@ from codemojex.game.par import par_for
 from codemojex.game.refusals import NotYourGame
 from codemojex.play.actions import chats, settings
 from codemojex.play.actions.miniapp import games, rooms, views
+from codemojex.play.actions.miniapp.access import game_snapshots
 from codemojex.play.actions.miniapp.games import EntryStatus
-from codemojex.play.actions.miniapp.views import DailyState
+from codemojex.play.actions.miniapp.sessions import DailyState
 from codemojex.play.context import Actor
 from codemojex.play.lifecycle import settlement
 from codemojex.play.people.players import Person
@@ -235,10 +236,10 @@ async def test_snapshots_take_a_constant_number_of_statements(app, statements):
         return sum(statement.startswith("SELECT") for statement in sent)
 
     await app.runner.load_gate()
-    assert await count(views.game_snapshots, watched[:4]) == await count(views.game_snapshots, watched) == 10
-    assert await count(views.game_snapshots, [(ADA, await app.solo())]) == 3
+    assert await count(game_snapshots, watched[:4]) == await count(game_snapshots, watched) == 10
+    assert await count(game_snapshots, [(ADA, await app.solo())]) == 3
     assert await count(views.versions, watched) == 2
-    assert await app.batch(views.game_snapshots, watched) == [await app.see(*pair) for pair in watched]
+    assert await app.batch(game_snapshots, watched) == [await app.see(*pair) for pair in watched]
 
 
 async def test_version_changes_with_the_snapshot_but_not_when_others_play_the_daily(app):

@@ -1,0 +1,226 @@
+"""Read the state that the Mini App loads when it opens, for many actors together.
+
+The number of statements is constant, except that each group costs a few more. So does each player who is in a friends'
+room or has played a duel.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from enum import StrEnum
+from typing import NamedTuple
+
+from codemojex.game.calendar import daily_closes_at, day_in_play, local_day
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
+from codemojex.game.refusals import DayOver, GameRefused
+from codemojex.play.actions.miniapp.access import game_snapshots
+from codemojex.play.admission import routing
+from codemojex.play.context import Context, Session
+from codemojex.play.daily import streaks
+from codemojex.play.friends import rivalries
+from codemojex.play.friends.rivalries import Standing
+from codemojex.play.people.languages import language_for
+from codemojex.play.rooms import games, rooms
+from codemojex.play.rooms.game_options import options_for
+from codemojex.play.rooms.games import GameOptions
+from codemojex.play.rooms.rooms import ChatRef, Room, RoomKind
+from codemojex.play.views.miniapp import profiles
+from codemojex.play.views.miniapp import rooms as room_views
+from codemojex.play.views.miniapp.profiles import DailyAttempt, Experience, Profile
+from codemojex.play.views.miniapp.snapshots import GameKind, GameSnapshot, RoomSnapshot
+
+_MAX_RIVALS = 5
+_EXPIRY_NOTICE_PERIOD = timedelta(minutes=50)
+
+_Attempts = Mapping[tuple[int, str], DailyAttempt]
+
+
+class DailyState(StrEnum):
+    """A player's progress in today's daily."""
+
+    NEW = "new"
+    PLAYING = "playing"
+    FINISHED = "finished"
+
+
+@dataclass(frozen=True, slots=True)
+class AppSession:
+    """The initial state that the Mini App loads when it opens.
+
+    Attributes:
+        registered_at: when the player was stored; None if they have never played or were forgotten.
+        language: the one chosen in /settings, otherwise Telegram's.
+        learning: this is the player's first game in their private chat, and they have not turned tips off.
+        game: in a group, its latest game; otherwise the open game that guesses in the chat would go to.
+        day: the day of the daily to open; see `Context.daily_day`.
+        opens_daily: a launch without a payload opens the daily, even a finished one, instead of ``game``.
+        level, mode, theme: the defaults for a new game in the actor's chat.
+        is_reachable_again: the launch data allows messages, but the player is stored as unreachable.
+    """
+
+    registered_at: datetime | None
+    language: str
+    learning: bool
+    checks_drafts: bool
+    game: GameSnapshot | None
+    room: RoomSnapshot | None
+    day: str
+    daily: DailyState
+    opens_daily: bool
+    streak: int
+    expired_daily_id: int | None
+    level: Level
+    mode: Mode
+    theme: str
+    rivals: Sequence[Standing]
+    is_reachable_again: bool
+
+
+class _Place(NamedTuple):
+    """The game that the app shows in a chat, and the options of the next one."""
+
+    game_id: int | None
+    options: GameOptions
+
+
+def read_many(session: Session, contexts: Sequence[Context]) -> list[AppSession | GameRefused]:
+    """Return the state of each actor. The caller checks their access."""
+    tx = session.tx
+    profile_by_id = profiles.read(tx, {ctx.actor.id for ctx in contexts})
+    registered = [ctx for ctx in contexts if ctx.actor.id in profile_by_id]
+    attempts = profiles.daily_attempts(
+        tx,
+        {
+            (ctx.actor.id, day)
+            for ctx in registered
+            for day in (ctx.today, profile_by_id[ctx.actor.id].sender.daily)
+            if day is not None
+        },
+    )
+    streak_by_id = streaks.load_records(tx, {ctx.actor.id for ctx in registered})
+    room_by_id = room_views.snapshots(
+        tx, [id for id, each in profile_by_id.items() if each.sender.is_in_room]
+    )
+    places = _find_places(contexts, profile_by_id, attempts)
+    seats = [(ctx.actor, place.game_id) for ctx, place in zip(contexts, places, strict=True)]
+    experiences = profiles.experiences(tx, {(actor.id, game_id) for actor, game_id in seats})
+    snapshots = iter(game_snapshots(session, [(actor, id) for actor, id in seats if id is not None]))
+
+    def build(ctx: Context, place: _Place) -> AppSession | GameRefused:
+        game = None if place.game_id is None else next(snapshots)
+        if isinstance(game, GameRefused):
+            return game
+        actor = ctx.actor
+        profile, experience = profile_by_id[actor.id], experiences[actor.id, place.game_id]
+        day = _daily_day(ctx, profile, attempts)
+        return AppSession(
+            registered_at=profile.registered_at,
+            language=profile.settings.get("language")
+            or language_for(None if actor.person is None else actor.person.language),
+            learning=experience.is_learning,
+            checks_drafts=profile.settings.get("check") != "off",
+            game=game,
+            room=room_by_id.get(actor.id),
+            day=day,
+            daily=_daily_state(attempts[actor.id, day], is_routed=profile.sender.daily == day),
+            opens_daily=_opens_daily(ctx, game, experience),
+            streak=streak_by_id[actor.id].as_of(day).days,
+            expired_daily_id=_expired_daily_id(ctx, profile, attempts),
+            level=place.options.level,
+            mode=place.options.mode,
+            theme=place.options.theme,
+            rivals=rivalries.standings(tx, actor.id, _MAX_RIVALS) if profile.has_rivals else [],
+            is_reachable_again=actor.reachable and not profile.sender.reachable,
+        )
+
+    return [build(ctx, place) for ctx, place in zip(contexts, places, strict=True)]
+
+
+def _find_places(
+    contexts: Sequence[Context], profile_by_id: Mapping[int, Profile], attempts: _Attempts
+) -> list[_Place]:
+    member_by_group: dict[ChatRef, Context] = {
+        ctx.actor.chat: ctx for ctx in contexts if not ctx.actor.private
+    }
+    place_by_group = {group: _group_place(ctx) for group, ctx in member_by_group.items()}
+    return [
+        _private_place(ctx, profile_by_id[ctx.actor.id], attempts)
+        if ctx.actor.private
+        else place_by_group[ctx.actor.chat]
+        for ctx in contexts
+    ]
+
+
+def _group_place(ctx: Context) -> _Place:
+    actor, tx = ctx.actor, ctx.tx
+    room = rooms.find(tx, actor.chat) or Room(0, RoomKind.GROUP, actor.chat.id, actor.thread_id, "")
+    game = games.find_open_game(tx, room) or games.last_closed_game(tx, room)
+    return _Place(
+        None if game is None else game.id, options_for(tx, room, actor.id, None, ctx.rules.defaults)
+    )
+
+
+def _private_place(ctx: Context, profile: Profile, attempts: _Attempts) -> _Place:
+    room = Room(
+        0, RoomKind.PRIVATE, ctx.actor.id, 0, ""
+    )  # it stands for the stored one, which need not exist
+    mode, defaults = profile.settings.get("mode"), ctx.rules.defaults
+    options = options_for(ctx.tx, room, ctx.actor.id, mode, defaults, last_level=profile.last_level)
+    return _Place(_routed_game_id(ctx, room, profile, attempts), options)
+
+
+def _routed_game_id(ctx: Context, private_room: Room, profile: Profile, attempts: _Attempts) -> int | None:
+    """Return the open game that a guess in the actor's private chat would go to."""
+    sender, tz = profile.sender, ctx.rules.tz
+    if routing.Destination.DAILY in routing.destinations(sender, ctx.at, tz, private=True):
+        attempt = attempts[ctx.actor.id, day_in_play(sender.daily, ctx.at, tz)]
+        if attempt.is_open and not attempt.has_finished:
+            return attempt.game_id
+    if sender.is_in_room:
+        with suppress(DayOver):
+            room = routing.find_room(ctx.tx, ctx.actor.id, private_room, ctx.at, tz, sender)
+            if room is not private_room:
+                game = games.find_open_game(ctx.tx, room)
+                return None if game is None else game.id
+    return profile.solo_game_id
+
+
+def _daily_day(ctx: Context, profile: Profile, attempts: _Attempts) -> str:
+    """Return `Context.daily_day` without a query."""
+    day = day_in_play(profile.sender.daily, ctx.at, ctx.rules.tz)
+    attempt = attempts[ctx.actor.id, day]
+    return day if attempt.guess_count and not attempt.has_finished else ctx.today
+
+
+def _daily_state(attempt: DailyAttempt, *, is_routed: bool) -> DailyState:
+    if attempt.has_finished:
+        return DailyState.FINISHED
+    return DailyState.PLAYING if attempt.guess_count or is_routed else DailyState.NEW
+
+
+def _opens_daily(ctx: Context, current_game: GameSnapshot | None, experience: Experience) -> bool:
+    """Return whether the player is past their first game, and is not in the middle of another one today."""
+    if not ctx.actor.private:
+        return False
+    if current_game is not None:
+        if current_game.kind is GameKind.DAILY:
+            return True
+        guessed_at = experience.guessed_at
+        if current_game.kind is GameKind.ROOM or (
+            guessed_at and local_day(guessed_at, ctx.rules.tz) == ctx.today
+        ):
+            return False
+    return experience.has_played
+
+
+def _expired_daily_id(ctx: Context, profile: Profile, attempts: _Attempts) -> int | None:
+    """Return the id of the daily that has just closed while the player was in the middle of it, if any."""
+    day = profile.sender.daily
+    if day is None or not timedelta(0) <= ctx.at - daily_closes_at(day, ctx.rules.tz) < _EXPIRY_NOTICE_PERIOD:
+        return None
+    attempt = attempts[ctx.actor.id, day]
+    return attempt.game_id if attempt.guess_count and not attempt.has_finished else None
