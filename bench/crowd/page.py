@@ -27,6 +27,7 @@ FIRST_DELAY_S, MAX_DELAY_S, MAX_WAIT_S = 0.4, 8.0, 4.0
 STALL_TIMEOUT_S, STABLE_AFTER_S, PROBE_AFTER_S, POLL_GAP_S = 35.0, 5.0, 0.6, 0.4
 RESULT_WAIT_S, MAX_RESULT_WAIT_S, MAX_PROBE_AFTER_S = 3.0, 15.0, 8.0
 PATIENCE, FORGET_AFTER_S = 4, 30.0
+SLOW_S = 1.0
 
 _REVIEW_REQUESTS = 10
 _UNREACHABLE = Response(599, {}, b'{"error": {"reason": "unreachable", "message": ""}}')
@@ -122,7 +123,7 @@ class Page:
             if game["ending"] and not self.game["ending"]:
                 self._spawn(self._load("GET", "api/stats"))
                 self._spawn(self._load("GET", "api/friends"))
-                if game["ending"]["can_review"]:
+                if game["ending"]["can_review"] and self._patience_s() < PATIENCE * SLOW_S:
                     self._spawn(self._load_review())
                 self._spawn(self._refresh_session())
             self.game = game

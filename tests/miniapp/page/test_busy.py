@@ -10,7 +10,7 @@ from playwright.async_api import expect
 from codemojex.play.actions.runner import Runner
 from tests.miniapp.page.app import FAR, SECRET
 from tests.miniapp.page.devices import SMALL_LIGHT, on
-from tests.miniapp.page.gateway import gateway, visitor
+from tests.miniapp.page.gateway import gateway, hang, visitor
 from tests.support.wording import message_text
 
 __all__ = ["gateway", "visitor"]
@@ -38,3 +38,18 @@ async def test_a_newcomer_is_told_that_the_game_is_busy_and_gets_a_board_without
     await app.guesses(FAR)
     app = await visitor.opens()
     await expect(app.results).to_contain_text([FAR])
+
+
+async def test_a_slow_server_is_asked_for_a_review_only_by_the_player(gateway, visitor):
+    await visitor.page.clock.install()
+
+    async def take_two_seconds(_):
+        await visitor.page.clock.fast_forward(2_000)
+
+    # Hold the result back until the page has measured its request, so that the two cannot race.
+    gateway.fail("/api/events", hang)
+    gateway.fail("/api/games/[0-9]+(/guesses)?$", take_two_seconds)
+    app = await visitor.opens()
+    await app.cracks(SECRET)
+    await expect(app.button(message_text("app-review-open"))).to_be_visible()
+    assert [each for each in gateway.requests if each.endswith("/review")] == []

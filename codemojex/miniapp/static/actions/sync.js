@@ -3,6 +3,7 @@
 import { isolate, t } from "../i18n.js";
 import { furthest, scored } from "../logic/snapshots.js";
 import { request } from "../net/api.js";
+import { isServerSlow } from "../net/load.js";
 import { openStream } from "../net/stream.js";
 import { save } from "../platform/storage.js";
 import { haptic, launchId } from "../platform/telegram.js";
@@ -134,8 +135,9 @@ function loadEnding(game) {
     update({ friends: null }); // an earlier list lacks this game's result and players
     loadFriends();
   }
-  // A review costs the server far more than a whole game, so it is loaded automatically only for new players.
-  if (game.ending?.can_review && state.session?.learning) loadReview();
+  // A review costs the server far more than a whole game, so it is loaded automatically only for new players,
+  // and only while the server has time for it.
+  if (game.ending?.can_review && state.session?.learning && !isServerSlow()) loadReview();
 }
 
 /** @param {Room | null} room */
