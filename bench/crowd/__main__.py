@@ -72,8 +72,9 @@ def _measure_and_report(
     text = page.report(results, options.commit, f"commit {commit} on {machine}")
     print(f"\n{text}\nThe raw results are in {saved}.")
     everything = [options.commit, CURRENT, AIOGRAM], [DATABASES[key] for key in _DEFAULT_DATABASES]
+    least = Plan(search_runs=min(plan.search_runs, Plan().search_runs))
     is_complete = options.commit and not any(
-        measuring.next_run(Plan(), results, part, subject)
+        measuring.next_run(least, results, part, subject)
         for part in DEFAULT_PARTS
         for subject in measuring.subjects(part, *everything)
     )
