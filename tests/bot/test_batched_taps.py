@@ -10,6 +10,7 @@ from datetime import timedelta
 import pytest
 
 from codemojex.play.actions import keyboard
+from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.people import players
 from codemojex.play.rooms.games import Limits
@@ -172,6 +173,68 @@ async def test_a_second_guess_in_a_batch_is_not_overtaken_in_its_group(harness):
     assert [(row.player_id, row.symbols) for row in admitted] == taps
 
 
+async def test_a_typed_guess_does_not_overtake_a_tapped_one_in_its_group(harness):
+    await harness.group(ADA, "/new")
+    batch = [harness.callback(ADA, data, FRUIT) for data in keys_for(await harness.game(FRUIT), SECRET)]
+
+    await harness.take(*batch, harness.message(BO, NEAR, FRUIT))
+
+    assert await harness.guesses() == [SECRET, NEAR]
+
+
+async def test_a_groups_command_does_not_overtake_a_key_that_has_to_wait(harness):
+    await harness.take(harness.message(ADA, "/new", FRUIT), harness.message(BO, "/start"))
+    await harness.group(ADA, NEAR)
+    key = harness.callback(BO, f"g:{(await harness.game(FRUIT)).id}:0:-", FRUIT)
+
+    await harness.take(harness.message(BO, "/start"), key, harness.message(ADA, "/giveup yes", FRUIT))
+
+    assert await harness.outcomes([key]) == ["handled"]
+    assert (await harness.game(FRUIT)).state == "closed"
+
+
+async def test_a_players_second_command_sees_the_first_although_others_are_pipelined(harness):
+    await harness.take(*(harness.message(id, text) for text in ("/new", "/daily") for id in (ADA, BO)))
+
+    for player in await rows(harness.store, schema.players):
+        cards = [row.game_id for row in await harness.notices(player.id)]
+        assert (player.daily is not None, cards[0]) == (True, (await harness.game(player.id)).id)
+
+
+async def test_the_copy_key_sees_a_guess_from_the_same_batch(harness):
+    await harness.private(ADA, "/new", MISS)
+    game = await harness.game(ADA)
+
+    await harness.take(
+        *(harness.callback(ADA, data) for data in [*keys_for(game, NEAR, 0), f"g:{game.id}:last:1"])
+    )
+
+    assert [row.symbols for row in await rows(harness.store, schema.drafts)] == [NEAR]
+
+
+async def test_a_complete_draft_in_a_group_is_checked_unless_its_player_turned_that_off(harness):
+    await harness.take(harness.message(ADA, "/new", FRUIT), harness.message(CY, "/settings check off"))
+    await harness.group(ADA, NEAR)
+    await harness.score()
+    keys = keys_for(await harness.game(FRUIT), MISS)[:-1]
+
+    await harness.take(*(harness.callback(id, data, FRUIT) for data in keys for id in (BO, CY)))
+
+    checked, unchecked = (answer.text for answer in harness.answers[-2:])
+    assert (checked.startswith(f"{MISS}\n"), unchecked) == (True, MISS)
+
+
+async def test_a_forgotten_player_who_taps_in_a_group_gets_their_guesses_back(harness):
+    await harness.take(harness.message(ADA, "/new", FRUIT), harness.message(BO, NEAR, FRUIT))
+    await harness.private(BO, "/privacy forget yes")
+    await harness.privacy_worker.once()
+    batch = [harness.callback(BO, data, FRUIT) for data in keys_for(await harness.game(FRUIT), NEAR)]
+
+    await harness.take(*batch)
+
+    assert (await rows(harness.store, schema.updates))[-1].reason == "already_tried"
+
+
 async def test_a_refused_guess_keeps_its_draft_and_its_buttons(harness):
     await harness.private(ADA, "/new", NEAR)
     game = await harness.game(ADA)
@@ -259,6 +322,23 @@ async def test_a_poison_command_fails_only_itself_among_pipelined_ones(harness, 
         [ref.chat_id for ref in harness.announced]
         == [row.chat_id for row in await harness.notices()]
         == [ADA, CY]
+    )
+
+
+async def test_a_hint_is_charged_once_although_its_pipeline_is_bisected(harness, monkeypatch):
+    harness.acts_per_second = 1.0
+    harness.restart()
+    await harness.private(ADA, "/new")
+    hint = harness.callback(ADA, f"g:{(await harness.game(ADA)).id}:hint:0")
+    harness.restart()  # the first batch has savepoints from the start
+    monkeypatch.setattr(players, "upsert_player", None)
+
+    await harness.take(hint, poison := harness.message(BO, "/start"))
+
+    assert await harness.outcomes([hint, poison]) == ["handled", "poison"]
+    check = harness.runner._limiter.begin()
+    assert (
+        check.committed_buckets[ADA, RateLimitKind.HINT].tokens == check.rates[RateLimitKind.HINT].burst - 1
     )
 
 
