@@ -7,7 +7,7 @@ others.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from datetime import date, datetime
 from functools import cache
 from typing import Any
@@ -106,7 +106,12 @@ def end(tx: Connection, player_id: int) -> None:
 
 def route(tx: Connection, player_id: int, day: str | None) -> None:
     """Route the player's private guesses to the daily for ``day``, or to no daily if it is None."""
-    tx.execute(_SET_DAILY, {"player": player_id, "day": day})
+    route_all(tx, [player_id], day)
+
+
+def route_all(tx: Connection, player_ids: Collection[int], day: str | None) -> None:
+    """Call `route` for several players in one statement. Lock their rows first, because this does so in no order."""
+    tx.execute(_SET_DAILY, {"players": player_ids, "day": day})
 
 
 def started_day(tx: Connection, player_id: int) -> str | None:
@@ -213,7 +218,7 @@ def _is_finished(progress: AnyRow) -> bool:
 
 # These statements are built once, because building them takes longer than running them.
 _SELECT_ROOM_BY_DAY = select(*COLUMNS).where(rooms.c.day == bindparam("day"))
-_SET_DAILY = update(players).where(players.c.id == bindparam("player")).values(daily=bindparam("day"))
+_SET_DAILY = update(players).where(in_list(players.c.id, "players")).values(daily=bindparam("day"))
 _SELECT_STARTED_DAY = select(players.c.daily).where(players.c.id == bindparam("player"))
 _SELECT_STARTED_PLAYERS = select(players.c.id, players.c.daily).where(
     in_list(players.c.id, "players"), players.c.daily >= bindparam("day")

@@ -121,7 +121,13 @@ def is_known(tx: Connection, player_id: int) -> bool:
 
 def mark_unreachable(tx: Connection, player_id: int, now: datetime) -> None:
     """Mark a player as unreachable until they next send a private message. An unknown id is ignored."""
-    tx.execute(_MARK_UNREACHABLE, {"player": player_id, "now": now})
+    mark_all_unreachable(tx, [player_id], now)
+
+
+def mark_all_unreachable(tx: Connection, player_ids: Collection[int], now: datetime) -> None:
+    """Call `mark_unreachable` for several players, in at most one statement."""
+    if player_ids:
+        tx.execute(_MARK_UNREACHABLE, {"players": player_ids, "now": now})
 
 
 def mark_reachable(tx: Connection, *player_ids: int) -> None:
@@ -142,7 +148,7 @@ _RETURNED_COLUMNS = players.c.created_at, players.c.mode, players.c.daily
 _UPDATE_PLAYER = update(players).where(players.c.id == bindparam("player")).returning(*_RETURNED_COLUMNS)
 _MARK_UNREACHABLE = (
     update(players)
-    .where(players.c.id == bindparam("player"), players.c.unreachable_at.is_(None))
+    .where(_IS_LISTED, players.c.unreachable_at.is_(None))
     .values(unreachable_at=bindparam("now"))
 )
 

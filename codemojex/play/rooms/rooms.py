@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, bindparam, null, select, update
+from sqlalchemy import Connection, bindparam, literal, null, select, true, update
 
+from codemojex.store.predicates import any_row
 from codemojex.store.schema import AnyRow, chats, players, rooms
-from codemojex.store.statements import in_list, upsert
+from codemojex.store.statements import in_list, rows_from_json, upsert
 
 
 class RoomKind(StrEnum):
@@ -87,6 +88,14 @@ def enter(tx: Connection, chat: ChatRef, now: datetime) -> Room:
     return Room(result.scalar_one(), kind, chat_id, thread_id, title)
 
 
+def enter_private(tx: Connection, private_chats: Collection[ChatRef], now: datetime) -> None:
+    """Create or update the rooms of different private chats as `enter` does, in id order and in one statement."""
+    rows = [
+        {"id": chat.id, "title": chat.title or ""} for chat in sorted(private_chats, key=lambda chat: chat.id)
+    ]
+    tx.execute(_upsert_private_rooms(tx.dialect.name), {"chats": rows, "now": now})
+
+
 def find(tx: Connection, chat: ChatRef) -> Room | None:
     """Return the room of ``chat`` if it exists. Unlike `enter`, this writes nothing."""
     chat_id = supergroup_ids(tx, [chat.id]).get(chat.id, chat.id)
@@ -145,7 +154,12 @@ def mark_unreachable(tx: Connection, chat_id: int, now: datetime) -> None:
 
 def has_private_chat(tx: Connection, person_id: int) -> bool:
     """Return whether a person has a private chat with the bot, and the bot may send messages to it."""
-    return tx.execute(_SELECT_REACHABLE_PRIVATE_ROOM, {"person": person_id}).first() is not None
+    return bool(with_private_chat(tx, [person_id]))
+
+
+def with_private_chat(tx: Connection, person_ids: Collection[int]) -> set[int]:
+    """Return the people among ``person_ids`` for whom `has_private_chat` is true, in at most one statement."""
+    return set(tx.scalars(_SELECT_WITH_PRIVATE_CHAT, {"people": person_ids})) if person_ids else set()
 
 
 def room(tx: Connection, room_id: int) -> Room | None:
@@ -175,10 +189,25 @@ def as_room(row: AnyRow) -> Room:
 @cache
 def _upsert_room(dialect: str) -> Any:
     """Build a statement that inserts a room or updates its title, and returns the room's id."""
-    statement = upsert(dialect, rooms)
-    changes = {"title": statement.excluded.title}
-    key_columns = ["chat_id", "thread_id"]
-    return statement.on_conflict_do_update(index_elements=key_columns, set_=changes).returning(rooms.c.id)
+    return _update_title(upsert(dialect, rooms)).returning(rooms.c.id)
+
+
+@cache
+def _upsert_private_rooms(dialect: str) -> Any:
+    chat = rows_from_json(dialect, "chats", id=rooms.c.chat_id.type, title=rooms.c.title.type)
+    row = {
+        "kind": literal(RoomKind.PRIVATE.value),
+        "chat_id": chat["id"],
+        "title": chat["title"],
+        "created_at": bindparam("now", type_=rooms.c.created_at.type),
+    }
+    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
+    return _update_title(upsert(dialect, rooms).from_select(list(row), select(*row.values()).where(true())))
+
+
+def _update_title(insert: Any) -> Any:
+    changes = {"title": insert.excluded.title}
+    return insert.on_conflict_do_update(index_elements=["chat_id", "thread_id"], set_=changes)
 
 
 @cache
@@ -194,11 +223,10 @@ _SELECT_ROOM_BY_CHAT = select(*COLUMNS).where(
     rooms.c.chat_id == bindparam("chat"), rooms.c.thread_id == bindparam("thread")
 )
 # Telegram gives a private chat the id of the person in it.
-_SELECT_REACHABLE_PRIVATE_ROOM = (
-    select(rooms.c.id)
-    .join(players, players.c.id == rooms.c.chat_id)
-    .where(players.c.id == bindparam("person"), players.c.unreachable_at.is_(None))
-    .where(rooms.c.kind == RoomKind.PRIVATE)
+_SELECT_WITH_PRIVATE_CHAT = select(players.c.id).where(
+    in_list(players.c.id, "people"),
+    players.c.unreachable_at.is_(None),
+    any_row(rooms.c.id, rooms.c.chat_id == players.c.id, rooms.c.kind == RoomKind.PRIVATE),
 )
 _SELECT_MIGRATED_CHATS = select(chats.c.id, chats.c.moved_to).where(
     in_list(chats.c.id, "chats"), chats.c.moved_to.is_not(None)
