@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from codemojex.game.refusals import GameRefused
 from codemojex.play.actions import friends
 from codemojex.play.actions.action import Action
-from codemojex.play.actions.miniapp import games, reviews, sessions, views
+from codemojex.play.actions.miniapp import dailies, games, reviews, sessions, views
 from codemojex.play.context import Actor, Context, Session
 
 
@@ -59,6 +59,7 @@ class CrowdAction:
 
 CROWD_ACTIONS = (
     CrowdAction(views.session, sessions.read_many),
+    CrowdAction(games.daily, dailies.open_many),
     CrowdAction(views.game, views.game_many, argument_count=1),
     CrowdAction(views.stats, views.stats_many),
     CrowdAction(friends.overview, friends.overview_many),

@@ -6,8 +6,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import TypeVar
 
-from codemojex.game.refusals import GameRefused, NotAPlayer
+from codemojex.game.refusals import GameRefused, GuessRefused, NotAPlayer
 from codemojex.play.context import Actor, Context, Session
+from codemojex.play.context.rate_limits import Refusal
 from codemojex.play.views.miniapp import games, seats
 from codemojex.play.views.miniapp.seats import Claim, Seat
 from codemojex.play.views.miniapp.snapshots import GameKind, GameSnapshot
@@ -43,10 +44,10 @@ def require_seat(ctx: Context, game_id: int) -> Seat:
     return only_result(find_seats(ctx.session, [(ctx.actor, game_id)]))
 
 
-def only_result(outcomes: Sequence[_R | GameRefused]) -> _R:
+def only_result(outcomes: Sequence[_R | Refusal]) -> _R:
     """Return the result of a batch of one request, or raise its refusal."""
     [outcome] = outcomes
-    if isinstance(outcome, GameRefused):
+    if isinstance(outcome, GameRefused | GuessRefused):
         raise outcome
     return outcome
 

@@ -22,16 +22,16 @@ from codemojex.game.refusals import (
     VoteCounted,
 )
 from codemojex.play.actions import challenges, endings, games, hints, sharing
-from codemojex.play.actions import daily as daily_actions
 from codemojex.play.actions.action import action
 from codemojex.play.actions.batching import NotBatched
 from codemojex.play.actions.challenges import ChallengeAccepted, RematchPending, RematchStarted, StillPlaying
-from codemojex.play.actions.daily import DailyAlreadyFinished
 from codemojex.play.actions.games import IfRunning, Queued
+from codemojex.play.actions.miniapp import dailies
 from codemojex.play.actions.miniapp.access import (
     context_for_seat,
     find_seats,
     in_private,
+    only_result,
     require_seat,
     snapshot,
 )
@@ -102,9 +102,7 @@ def start(
 @action()
 def daily(ctx: Context) -> GameSnapshot:
     """Start or resume today's daily. If the player has finished it, the snapshot includes their result."""
-    with in_private(ctx) as chat_ctx:
-        result = daily_actions.start(chat_ctx)
-    return snapshot(ctx, result.game.id if isinstance(result, DailyAlreadyFinished) else result.id)
+    return only_result(dailies.open_many(ctx.session, [ctx]))
 
 
 @action(cost=challenges.accept.cost)

@@ -116,7 +116,7 @@ def read_many(session: Session, contexts: Sequence[Context]) -> list[AppSession 
             return game
         actor = ctx.actor
         profile, experience = profile_by_id[actor.id], experiences[actor.id, place.game_id]
-        day = _daily_day(ctx, profile, attempts)
+        day = profiles.day_to_open(actor.id, profile.sender.daily, attempts, ctx.at, ctx.rules.tz)
         return AppSession(
             registered_at=profile.registered_at,
             language=profile.settings.get("language")
@@ -187,13 +187,6 @@ def _routed_game_id(ctx: Context, private_room: Room, profile: Profile, attempts
                 game = games.find_open_game(ctx.tx, room)
                 return None if game is None else game.id
     return profile.solo_game_id
-
-
-def _daily_day(ctx: Context, profile: Profile, attempts: _Attempts) -> str:
-    """Return `Context.daily_day` without a query."""
-    day = day_in_play(profile.sender.daily, ctx.at, ctx.rules.tz)
-    attempt = attempts[ctx.actor.id, day]
-    return day if attempt.guess_count and not attempt.has_finished else ctx.today
 
 
 def _daily_state(attempt: DailyAttempt, *, is_routed: bool) -> DailyState:

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 from sqlalchemy import BigInteger, Connection, Text, func, select
 
+from codemojex.game.calendar import day_in_play, local_day
 from codemojex.game.keyboards import Level
 from codemojex.play.admission.senders import SenderState
 from codemojex.play.friends import rivalries
@@ -91,6 +92,19 @@ def daily_attempts(
             if row.game_id is not None
         },
     )
+
+
+def day_to_open(
+    player_id: int,
+    begun_day: str | None,
+    attempts: Mapping[tuple[int, str], DailyAttempt],
+    at: datetime,
+    tz: str,
+) -> str:
+    """Return `Context.daily_day` without a query. ``attempts`` must cover ``begun_day``."""
+    day = day_in_play(begun_day, at, tz)
+    attempt = attempts[player_id, day]
+    return day if attempt.guess_count and not attempt.has_finished else local_day(at, tz)
 
 
 def experiences(
