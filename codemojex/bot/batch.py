@@ -48,7 +48,7 @@ from codemojex.play.outbox.buttons import Answer, CallbackAnswer, MessageDeletio
 from codemojex.play.people import players
 from codemojex.play.rooms import members
 from codemojex.store.engine import TryAgain, is_outage
-from codemojex.store.pipelining import run_pipelined
+from codemojex.store.pipelining import run_both, run_pipelined
 from codemojex.telemetry.logs import id_fields
 
 log = structlog.get_logger(__name__)
@@ -114,11 +114,14 @@ class Batch:
         self._lock_senders(remaining_updates)
         while remaining_updates:
             remaining_updates = self._run_round(remaining_updates)
-        record_sightings(self.session, [pending.raw for pending in pending_updates])
         records = [
             (pending.key, str(self.results[pending.index][0]), pending.reason) for pending in pending_updates
         ]
-        updates.record_all(self.tx, records, self.session.now)
+        run_both(
+            self.tx,
+            partial(record_sightings, self.session, [pending.raw for pending in pending_updates]),
+            partial(updates.record_all, self.tx, records, self.session.now),
+        )
         for index in sorted(self.results):
             self.session.effects.add(self.results[index][1])
 
@@ -164,8 +167,12 @@ class Batch:
             elif pending.plain_message is not None:
                 plain_guesses.append(_PlainGuess(pending, pending.plain_message, reading))
         self._submit(snapshot, plain_guesses)
-        self._press_keys(stages[Stage.KEYS])
-        left_out = self._handle_pipelined(stages[Stage.PIPELINED])
+        press_keys = partial(self._press_keys, stages[Stage.KEYS])
+        handle_pipelined = partial(self._handle_pipelined, stages[Stage.PIPELINED])
+        if self.uses_savepoints:  # a savepoint would also undo the other stage's statements
+            _, left_out = press_keys(), handle_pipelined()
+        else:
+            _, left_out = run_both(self.tx, press_keys, handle_pipelined)
         for pending in sorted([*left_out, *stages[Stage.ALONE]], key=lambda each: each.index):
             self._handle_alone(pending)
         return stages[Stage.NEXT_ROUND]
@@ -227,13 +234,17 @@ class Batch:
         """Apply taps to their drafts together, and answer each with its own toast."""
 
         def press(some: Sequence[PendingUpdate]) -> list[_Handled]:
-            preferences = self._preferences_for(some)
             taps = [(each.raw, each.key_tap) for each in some if each.key_tap is not None]
             presses = [
                 KeyPress(Context(self.session, tap.actor, effects=Effects()), tap.tap, raw["update_id"])
                 for raw, tap in taps
             ]
-            results, handled = keyboard.press_keys(self.session, presses), []
+            preferences, results = run_both(
+                self.tx,
+                partial(self._preferences_for, some),
+                partial(keyboard.press_keys, self.session, presses),
+            )
+            handled = []
             for (raw, tap), each, result in zip(taps, presses, results, strict=True):
                 each.ctx.effects.answers.append(tap.answer(result, preferences.texts(raw)))
                 refusal = result if isinstance(result, GuessRefused | GameRefused) else None
@@ -299,8 +310,9 @@ class Batch:
         """Return the preferences of the batch's chats, and read them again if a command may have changed these."""
         may_be_outdated = any(each.order_keys & self._commanded_keys for each in pending_updates)
         if self._preferences is None or may_be_outdated:
+            # Another stage may ask while this one waits for the database, and must not get the old preferences.
+            self._preferences, self._commanded_keys = None, set()
             self._preferences = ChatPreferences.of(self.tx, self.raws)
-            self._commanded_keys.clear()
         return self._preferences
 
     def _accept(self, pending: PendingUpdate, handled: _Handled) -> None:

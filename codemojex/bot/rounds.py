@@ -13,7 +13,10 @@ class Stage(IntEnum):
     KEYS = 1
     """Taps that edit or submit a draft, which also take a constant number of statements."""
     PIPELINED = 2
-    """Updates whose handlers share their round trips. They run in turns, so no two may be related."""
+    """Updates whose handlers share their round trips.
+
+    They run in turns with each other and with `KEYS`, so none may be related to another update of either stage.
+    """
     ALONE = 3
     """All other updates, whose handlers run one after another."""
     NEXT_ROUND = 4
@@ -25,6 +28,7 @@ class Round:
 
     def __init__(self) -> None:
         self._last_stages: dict[int, Stage] = {}
+        self._tapped_keys: set[int] = set()
 
     def place(self, stage: Stage, keys: frozenset[int], blocks: frozenset[int]) -> Stage:
         """Return ``stage``, or a later one if the update has to wait for a related update.
@@ -33,10 +37,13 @@ class Round:
             keys: the ids of the update's sender and chats. Updates that share a key are related.
             blocks: those of the keys whose later updates must not run in an earlier stage.
         """
+        is_beside_a_tap = stage is Stage.PIPELINED and not self._tapped_keys.isdisjoint(keys)
         last_stage = max((self._last_stages.get(key, Stage.GUESSES) for key in keys), default=Stage.GUESSES)
         if stage is Stage.PIPELINED and last_stage is Stage.ALONE:
             stage = Stage.ALONE
-        elif last_stage > stage or last_stage is stage is Stage.PIPELINED:
+        elif last_stage > stage or is_beside_a_tap or last_stage is stage is Stage.PIPELINED:
             stage, blocks = Stage.NEXT_ROUND, keys
+        elif stage is Stage.KEYS:
+            self._tapped_keys |= keys
         self._last_stages |= dict.fromkeys(blocks, stage)
         return stage

@@ -18,6 +18,7 @@ from sqlalchemy import Connection
 from sqlalchemy.util.concurrency import await_, greenlet_spawn
 
 T = TypeVar("T")
+U = TypeVar("U")
 
 
 def run_pipelined(tx: Connection, calls: Sequence[Callable[[], T]]) -> list[T]:
@@ -32,13 +33,22 @@ def run_pipelined(tx: Connection, calls: Sequence[Callable[[], T]]) -> list[T]:
     if len(calls) < 2 or tx.dialect.name != "postgresql":
         return [call() for call in calls]
     connection = cast(PipeliningConnection, tx.connection.driver_connection)
-    if connection.defers_statements:  # this is one of the calls of an outer pipeline
-        return [call() for call in calls]
+    if (
+        connection.defers_statements
+    ):  # this is one of the calls of an outer pipeline, whose round trips it shares
+        return await_(_run_all(_defer_together, calls))
     connection.defers_statements = True
     try:
-        return await_(_run_all(connection, calls))
+        return await_(_run_all(connection.send_together, calls))
     finally:
         connection.defers_statements = False
+
+
+def run_both(tx: Connection, first: Callable[[], T], second: Callable[[], U]) -> tuple[T, U]:
+    """Like `run_pipelined`, for two calls whose results have different types."""
+    calls: list[Callable[[], Any]] = [first, second]
+    first_result, second_result = run_pipelined(tx, calls)
+    return first_result, second_result
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,7 +105,17 @@ class _Call:
                 error = interruption
 
 
-async def _run_all(connection: PipeliningConnection, functions: Sequence[Callable[[], T]]) -> list[T]:
+async def _defer_together(statements: Sequence[DeferredStatement]) -> None:
+    async def send_each() -> None:
+        for statement in statements:
+            await statement.send()
+
+    await DeferredStatement(send_each)
+
+
+async def _run_all(
+    send: Callable[[Sequence[DeferredStatement]], Awaitable[None]], functions: Sequence[Callable[[], T]]
+) -> list[T]:
     calls: list[_Call] = []
     try:
         for function in functions:
@@ -103,7 +123,7 @@ async def _run_all(connection: PipeliningConnection, functions: Sequence[Callabl
             await calls[-1].advance()
         while waiting := [(call, call.statement) for call in calls if call.statement is not None]:
             try:
-                await connection.send_together([statement for _, statement in waiting])
+                await send([statement for _, statement in waiting])
             except BaseException as error:
                 # Raise the error inside one call, where SQLAlchemy translates it and discards a broken connection.
                 await waiting[0][0].advance(error)

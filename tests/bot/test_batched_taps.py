@@ -454,8 +454,10 @@ async def test_one_batch_equals_one_update_at_a_time(harness, seed):
         await dump_tables(harness.store),
         [],
     )
+    # Only the first batch, and one with a duplicate of an earlier update, has savepoints. Without them, stages overlap.
+    unique = list({raw["update_id"]: raw for raw in updates}.values())
 
-    for batches in ([[raw] for raw in updates], [updates]):
+    for batches in ([[raw] for raw in updates], [updates], [updates[:1], unique[1:]]):
         await restore_tables(harness.store, before)
         for effects in (harness.queued, harness.answers, harness.announced):
             effects.clear()
@@ -464,8 +466,9 @@ async def test_one_batch_equals_one_update_at_a_time(harness, seed):
             await harness.take(*batch)
         outcomes.append(await _outcome(harness))
 
-    one_at_a_time, together = outcomes
-    assert together["jobs"]
-    assert not together["poison"]
-    for name, expected in one_at_a_time.items():
-        assert together[name] == expected, name
+    one_at_a_time, *batched = outcomes
+    assert one_at_a_time["jobs"]
+    assert not one_at_a_time["poison"]
+    for together in batched:
+        for name, expected in one_at_a_time.items():
+            assert together[name] == expected, name

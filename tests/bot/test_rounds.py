@@ -15,6 +15,8 @@ ADA, BO = frozenset([1]), frozenset([2])
         (Stage.GUESSES, Stage.KEYS, Stage.KEYS),
         (Stage.KEYS, Stage.KEYS, Stage.KEYS),
         (Stage.KEYS, Stage.GUESSES, Stage.NEXT_ROUND),
+        (Stage.KEYS, Stage.PIPELINED, Stage.NEXT_ROUND),
+        (Stage.KEYS, Stage.ALONE, Stage.ALONE),
         (Stage.PIPELINED, Stage.PIPELINED, Stage.NEXT_ROUND),
         (Stage.PIPELINED, Stage.ALONE, Stage.ALONE),
         (Stage.ALONE, Stage.PIPELINED, Stage.ALONE),

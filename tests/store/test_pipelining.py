@@ -57,6 +57,13 @@ async def test_calls_share_their_round_trips(postgres_store):
 
 
 @on_postgres
+async def test_an_inner_pipeline_shares_the_round_trips_of_the_outer_one(postgres_store):
+    with round_trips(postgres_store) as sizes:
+        await postgres_store.transact(lambda tx: register_all(tx, 2, partial(register_all, tx, 4)))
+    assert len(sizes) == 3
+
+
+@on_postgres
 async def test_a_pipeline_passes_through_pgbouncer(postgres_url, pooled):
     store = open_store(pooled(postgres_url))
     for _ in range(3):
@@ -106,8 +113,9 @@ async def test_a_failure_unwinds_every_call_and_a_savepoint_undoes_them(store, e
         return 1 / 0
 
     def work(tx):
+        inner = [partial(bystander, tx), partial(fail, tx)]
         with pytest.raises(expected), tx.begin_nested():
-            run_pipelined(tx, [partial(bystander, tx), partial(fail, tx), partial(register, tx, 9)])
+            run_pipelined(tx, [partial(register, tx, 9), partial(run_pipelined, tx, inner)])
         assert unwound
         register_all(tx, 2)
 

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import NamedTuple
 
 from codemojex.game.consistency import DraftCheck, check_draft
@@ -20,6 +21,7 @@ from codemojex.play.context.rate_limits import RateLimitKind, Refusal
 from codemojex.play.outbox import cards, draft_notices
 from codemojex.play.outbox.buttons import ButtonAction, Tap
 from codemojex.play.outbox.draft_notices import DraftEdit
+from codemojex.store.pipelining import run_pipelined
 
 MAX_PAGE_NUMBER = 1_000_000
 TAP_COST = (RateLimitKind.TAP,)
@@ -73,9 +75,8 @@ def press_keys(session: Session, presses: Sequence[KeyPress]) -> list[PressResul
     while places:
         places = keyboards.apply(places)
     # Admission clears the stored draft, so the drafts are written after it.
-    draft_edits.save(session.tx, loaded.values())
-    keyboards.check_complete_drafts()
-    keyboards.redraw_cards()
+    save_drafts: Callable[[], None] = partial(draft_edits.save, session.tx, loaded.values())
+    run_pipelined(session.tx, [save_drafts, keyboards.check_complete_drafts, keyboards.redraw_cards])
     session.cache.clear()
     return [keyboards.results[place] for place in range(len(presses))]
 

@@ -25,6 +25,7 @@ from codemojex.play.context.rate_limits import RateLimiter, RateLimitKind, Refus
 from codemojex.play.people import access
 from codemojex.play.people.access import Gate
 from codemojex.store.engine import Store, StoreDown
+from codemojex.store.pipelining import run_pipelined
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -57,7 +58,7 @@ class Runner:
         commit_writes = partial(self._commit, _call_each)
         self._writes = SharedTransactions(commit_writes, _ACTION_BATCH_SIZE, concurrency=concurrency)
         self._reads = SharedTransactions(
-            partial(self._read, _call_each), _ACTION_BATCH_SIZE, _BATCH_INTERVAL_S, concurrency
+            partial(self._read, _call_pipelined), _ACTION_BATCH_SIZE, _BATCH_INTERVAL_S, concurrency
         )
         self._guesses = SharedTransactions(
             partial(self._commit, _submit_all), _CROWD_BATCH_SIZE, _BATCH_INTERVAL_S
@@ -211,6 +212,10 @@ class Runner:
 
 def _call_each(session: Session, calls: Sequence[Callable[[Session], Any]]) -> list[Any]:
     return [call(session) for call in calls]
+
+
+def _call_pipelined(session: Session, reads: Sequence[Callable[[Session], Any]]) -> list[Any]:
+    return run_pipelined(session.tx, [partial(read, session) for read in reads])
 
 
 def _submit_all(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt | Refusal]:

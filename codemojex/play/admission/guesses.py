@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from functools import partial
 from typing import NamedTuple
 
 from sqlalchemy import Connection
@@ -34,6 +35,7 @@ from codemojex.play.outbox.outbox import Mint
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView, Limits
 from codemojex.store.locks import lock_games
+from codemojex.store.pipelining import run_pipelined
 
 __all__ = ["GuessJob", "Guesses", "Limits", "Receipt", "Source", "Submission", "guess_job"]
 
@@ -115,10 +117,13 @@ class Guesses:
             id = self.mint("JOB")
             admitted_rows.append(row | {"id": id, "ordinal": ordinal, "number": number})
             results.append(Receipt(id, number, False, each.game_id, each.player_id))
-        if self.limits.per_second > 0:
-            guess_queries.save_buckets(self.tx, state.buckets, self.now)
-        guess_queries.insert(self.tx, admitted_rows, self.now)
-        guess_queries.clear_drafts(self.tx, state.draft_ids)
+        buckets = state.buckets if self.limits.per_second > 0 else {}
+        writes = [
+            partial(guess_queries.save_buckets, self.tx, buckets, self.now),
+            partial(guess_queries.insert, self.tx, admitted_rows, self.now),
+            partial(guess_queries.clear_drafts, self.tx, state.draft_ids),
+        ]
+        run_pipelined(self.tx, writes)
         return results
 
     admit = submit_many  # alias for the method's name in version 0.1.0

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 
 from codemojex.game.refusals import GameRefused, NoSuchGame, NotAPlayer, NotYourGame
 from codemojex.play.context.context import Context
@@ -16,6 +17,7 @@ from codemojex.play.people.players import Person
 from codemojex.play.rooms import games, members
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room, RoomKind
+from codemojex.store.pipelining import run_both
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,8 +45,9 @@ class Movers:
             moves: each actor's context, and the id of the game that they make the move in.
         """
         tx, now = session.tx, session.now
-        stored = players.lock_all(tx, {ctx.actor.id for ctx, _ in moves})
-        games_by_id, rooms = games.with_rooms(tx, {game_id for _, game_id in moves})
+        lock_players = partial(players.lock_all, tx, {ctx.actor.id for ctx, _ in moves})
+        read_games = partial(games.with_rooms, tx, {game_id for _, game_id in moves})
+        stored, (games_by_id, rooms) = run_both(tx, lock_players, read_games)
         friend_ids = {ctx.actor.id for ctx, id in moves if id in rooms and rooms[id].kind is RoomKind.LINK}
         joined_room_ids = members.joined_room_ids(tx, friend_ids)
         people: dict[int, Person] = {}

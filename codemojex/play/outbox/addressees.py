@@ -15,6 +15,7 @@ from codemojex.play.outbox.priority import Priority
 from codemojex.play.people import players as player_queries
 from codemojex.play.people.languages import DEFAULT, SCREEN_READER_SUFFIX, language_for
 from codemojex.play.rooms import rooms
+from codemojex.store.pipelining import run_both
 from codemojex.store.records import fetch
 from codemojex.store.schema import chats, players, updates
 from codemojex.store.statements import in_list
@@ -86,19 +87,22 @@ def addressees(tx: Connection, ids: Collection[int]) -> dict[int, Addressee]:
     """Return the addressee of each known chat, using one query for private chats and one for groups."""
     result: dict[int, Addressee] = {}
     people, groups = [id for id in ids if id > 0], [id for id in ids if id < 0]
-    if people:
-        for person in fetch(tx, _SELECT_PLAYERS, {"ids": people}):
-            language = person.locale or language_for(person.language)
-            language += SCREEN_READER_SUFFIX if _uses_screen_reader(person.settings) else ""
-            result[person.id] = Addressee(
-                language, person.unreachable_at is None, banned=person.banned_at is not None
-            )
-    if groups:
-        for group in fetch(tx, _SELECT_GROUPS, {"ids": groups}):
-            is_reachable = group.unreachable_at is None
-            result[group.id] = Addressee(
-                group.locale or DEFAULT, is_reachable, bool(group.sees_all), group.settings
-            )
+    people_rows, group_rows = run_both(
+        tx,
+        lambda: fetch(tx, _SELECT_PLAYERS, {"ids": people}) if people else [],
+        lambda: fetch(tx, _SELECT_GROUPS, {"ids": groups}) if groups else [],
+    )
+    for person in people_rows:
+        language = person.locale or language_for(person.language)
+        language += SCREEN_READER_SUFFIX if _uses_screen_reader(person.settings) else ""
+        result[person.id] = Addressee(
+            language, person.unreachable_at is None, banned=person.banned_at is not None
+        )
+    for group in group_rows:
+        is_reachable = group.unreachable_at is None
+        result[group.id] = Addressee(
+            group.locale or DEFAULT, is_reachable, bool(group.sees_all), group.settings
+        )
     return result
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
+from functools import partial
 from typing import NamedTuple
 
 from sqlalchemy import ColumnElement, Connection, FromClause, and_, exists, func, select
@@ -31,6 +32,7 @@ from codemojex.play.people.preferences import checks_drafts
 from codemojex.play.rooms.games import COLUMNS, GameView, as_view
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.boards import BoardRow, FeedLine, boards, guesses_by_card
+from codemojex.store.pipelining import run_both
 from codemojex.store.predicates import any_row, is_crack
 from codemojex.store.records import fetch
 from codemojex.store.schema import (
@@ -159,9 +161,13 @@ def card_views(tx: Connection, requested_cards: Collection[Card]) -> dict[int, C
     """
     rows = fetch(tx, _SELECT_CARD_ROWS, {"cards": [card.id for card in requested_cards]})
     games = {row.id: as_view(row) for row in rows}
-    own_guesses = guesses_by_card(tx, {row.card: games[row.id] for row in rows if row.player_id is not None})
+    own_games = {row.card: games[row.id] for row in rows if row.player_id is not None}
     shared_ids = {row.id for row in rows if row.kind not in (RoomKind.PRIVATE, RoomKind.DAILY)}
-    boards_by_game = boards(tx, [games[id] for id in shared_ids]) if shared_ids else {}
+    own_guesses, boards_by_game = run_both(
+        tx,
+        partial(guesses_by_card, tx, own_games),
+        lambda: boards(tx, [games[id] for id in shared_ids]) if shared_ids else {},
+    )
     open_group_game_ids = [
         row.id for row in rows if row.id in shared_ids and row.player_id is None and games[row.id].open
     ]
@@ -206,8 +212,11 @@ def _add_daily_goals(tx: Connection, views: dict[int, CardView]) -> None:
         if view.day is not None and view.player_id is not None and view.playing:
             cards_by_day[view.day][view.player_id] = card_id
     for day, card_by_player in cards_by_day.items():
-        progress = load_daily_progress(tx, card_by_player.keys(), day)
-        friends = friends_to_beat(tx, card_by_player.keys(), day)
+        progress, friends = run_both(
+            tx,
+            partial(load_daily_progress, tx, card_by_player.keys(), day),
+            partial(friends_to_beat, tx, card_by_player.keys(), day),
+        )
         for player_id, card_id in card_by_player.items():
             views[card_id] = views[card_id]._replace(
                 streak=progress[player_id].streak, friend_to_beat=friends.get(player_id)
