@@ -52,7 +52,7 @@ class Plan:
     rounds: int = 1
     rush_s: float = 20
     think_s: float = THINK_S
-    first_rates: dict[str, int] = field(default_factory=lambda: {"chat": 45, "app": 150})
+    first_rates: dict[str, int] = field(default_factory=lambda: {"chat": 66, "app": 120})
     search_runs: int = 3
     extra_search_runs: int = 3
 

@@ -8,7 +8,7 @@ from collections import OrderedDict
 from collections.abc import Callable
 from typing import NamedTuple
 
-MAX_WAIT_S = 0.5
+MAX_WAIT_S = 0.25
 """The process is full while its requests wait longer than this for their turn."""
 
 REMEMBER_S = 600.0
