@@ -34,6 +34,7 @@ DEFAULT_SECTIONS = (
     "miniapp",
     "baseline",
     "profile",
+    "release",
     "queues",
     "everyday",
     "distant",
@@ -43,7 +44,7 @@ DEFAULT_SECTIONS = (
 )
 LONG_SECTIONS = ("soak", "groups", "region")
 
-_PAGE_SECTIONS = frozenset(DEFAULT_SECTIONS)
+_PAGE_SECTIONS = frozenset(DEFAULT_SECTIONS) - {"release"}
 _CONCURRENT_SECTIONS = ("scenarios", "idle")  # both mostly wait
 _PEERS_REPORT = "peers.md"
 
@@ -174,6 +175,7 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
         "scenarios": lambda: game.scenarios(plan),
         "miniapp": lambda: game.miniapp(plan),
         "profile": lambda: game.cpu_profile(plan),
+        "release": lambda: game.release(plan, options.release),
         "queues": lambda: runtime.run(
             lambda: comparing.compare(comparison, "make bench", run_folder / _PEERS_REPORT, is_appendix=True)
         ),
@@ -201,6 +203,7 @@ def _options() -> argparse.Namespace:
         metavar="SECTION",
         help=f"any of {', '.join(DEFAULT_SECTIONS)} (the default), or the long ones: {', '.join(LONG_SECTIONS)}",
     )
+    parser.add_argument("--release", metavar="PYTHON", help="the interpreter of a release to compare with")
     parser.add_argument("--smoke", action="store_true", help="run briefly and write to build/bench-smoke")
     parser.add_argument("--render", action="store_true", help="only write the page from the saved results")
     parser.add_argument(
@@ -225,8 +228,16 @@ def _options() -> argparse.Namespace:
         parser.error("--render measures nothing, so it takes no sections")
     if options.resume and (options.sections or options.render):
         parser.error("--resume completes the whole page, so it takes no sections and no --render")
+    if "release" in options.sections and not options.release:
+        parser.error("the release section requires --release PYTHON")
+    if options.release:
+        options.release = str(
+            Path(options.release).absolute()
+        )  # keep symlinks, because the link's location selects the virtual environment
+        if not Path(options.release).is_file():
+            parser.error(f"--release must be a Python executable, not {options.release}")
     if not options.sections and not options.render:
-        options.sections = list(DEFAULT_SECTIONS)
+        options.sections = [name for name in DEFAULT_SECTIONS if name != "release" or options.release]
     return options
 
 

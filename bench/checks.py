@@ -26,6 +26,8 @@ def section_failures(section: str, data: Raw) -> list[str]:
     match section:
         case "load" | "miniapp" | "scenarios" | "soak" | "groups":
             return failures(data)
+        case "release":
+            return failures({"runs": [pair[key] for pair in data["pairs"] for key in ("release", "current")]})
         case "crowd":
             return list(crowd_failures(data))
         case "profile":

@@ -9,10 +9,11 @@ import sys
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+from pathlib import Path
 
 from bench import checks, first_load, profile
 from bench.databases import SQLITE, available_kinds, empty_database
-from bench.records import ROOT, Raw
+from bench.records import ROOT, Raw, git
 from codemojex.concurrency import runtime
 from codemojex.swarm.options import SwarmOptions
 
@@ -44,7 +45,8 @@ class Plan:
             run includes the cost of starting new games.
         app_s: the length of every Mini App run. Under overload, it must outlast the games that are open at its start.
         capped_s: the length of a run under a bot-wide limit. It must span several backoffs to show their cost.
-        overload_rate, overload_players: the load in the CPU profile.
+        steady_rate, overload_rate: the rates at which two versions' latency and peak throughput are compared.
+        overload_players: the number of players in the overload runs and in the CPU profile, which uses the same rate.
     """
 
     capacity_rates: Sequence[int] = (600, 1_200, 2_400, 4_800)
@@ -57,6 +59,9 @@ class Plan:
     settle_s: int = 10
     tappers: int = 200
     audience: int = 800
+    pairs: int = 3
+    pair_s: int = 10
+    steady_rate: int = 200
     overload_rate: int = 2_500
     overload_players: int = 1_500
     soak_s: int = 600
@@ -75,6 +80,9 @@ SMOKE = Plan(
     settle_s=2,
     tappers=10,
     audience=10,
+    pairs=1,
+    pair_s=2,
+    steady_rate=20,
     overload_rate=100,
     overload_players=60,
     soak_s=6,
@@ -83,16 +91,17 @@ SMOKE = Plan(
 )
 
 
-def swarm(options: Raw, database: str = SQLITE) -> Raw:
+def swarm(options: Raw, database: str = SQLITE, python: str | None = None) -> Raw:
     """Run a swarm with these command-line options, and return the options, the database kind and the report.
 
     Raises:
         RunFailed: the swarm could not run. A run that loses guesses or fails its audit still has a report.
     """
     flags = [f"--{name}" if value is True else f"--{name}={value}" for name, value in options.items()]
-    print(f"  {database}: codemojex swarm {' '.join(flags)}", flush=True)
+    print(f"  {database}{', release' if python else ''}: codemojex swarm {' '.join(flags)}", flush=True)
     with empty_database(database) as url:
         command = [sys.executable, "-m", "codemojex", "swarm", "--json", f"--database={url}", *flags]
+        command += [f"--python={python}"] if python else []
         result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     if not result.stdout.strip():
         raise RunFailed(result.stderr.strip() or f"the swarm exited with {result.returncode}")
@@ -156,6 +165,28 @@ def groups(plan: Plan) -> Raw:
         return {"runs": list(pool.map(swarm, variants))}
 
 
+def release(plan: Plan, python: str) -> Raw:
+    """Compare this version with the release installed for ``python``, in alternating runs with rate limits off."""
+    overload_options = {"rate": plan.overload_rate, "players": plan.overload_players, "seconds": plan.pair_s}
+    steady_options = {"rate": plan.steady_rate, "seconds": plan.pair_s}
+    cases = [
+        ("peak", overload_options, SQLITE),
+        *(("steady", steady_options, database) for database in available_kinds()),
+    ]
+    versions = [("release", python), ("current", None)]
+    name, pairs = _release_name(python), []
+    for _ in range(plan.pairs):
+        for case, options, database in cases:
+            pairs.append(
+                {
+                    "case": case,
+                    **{key: swarm(options, database, interpreter) for key, interpreter in versions},
+                }
+            )
+        versions.reverse()
+    return {"release": name, "pairs": pairs}
+
+
 def cpu_profile(plan: Plan) -> Raw:
     """Profile CPU time at the peak rate, with rate limits off."""
     options = SwarmOptions(rate=plan.overload_rate, seconds=plan.profile_s, players=plan.overload_players)
@@ -193,3 +224,15 @@ def _offer(rate: int, seconds: int, players_per_rate: int = PLAYERS_PER_RATE) ->
 
 def _round_costs(costs: Mapping[str, float]) -> dict[str, float]:
     return {name: round(us, 1) for name, us in sorted(costs.items(), key=lambda item: -item[1])}
+
+
+def _release_name(python: str) -> str:
+    """Name the release installed for ``python``: its commit if it is a Git checkout, or else its version."""
+    code = "import codemojex, importlib.metadata as m; print(codemojex.__path__[0], m.version('codemojex'), sep='\\n')"
+    try:
+        result = subprocess.run([python, "-I", "-c", code], capture_output=True, text=True, check=True)
+    except (OSError, subprocess.CalledProcessError):
+        raise RunFailed(f"--release must be a Python with codemojex installed, not {python}") from None
+    package, version = result.stdout.splitlines()
+    checkout = Path(package).parent
+    return git(checkout, "rev-parse", "--short=7", "HEAD") if (checkout / ".git").exists() else version

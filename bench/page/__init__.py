@@ -16,6 +16,7 @@ from bench.page import (
     idle,
     miniapp,
     queues,
+    release,
     summary,
     transactions,
 )
@@ -58,6 +59,7 @@ _SECTIONS = {
     "scenarios": _Section(chat.scenarios, chat.SCENARIOS_TITLE),
     "soak": _Section(chat.soak),
     "groups": _Section(chat.groups),
+    "release": _Section(release.section),
     "profile": _Section(cpu.section, cpu.TITLE),
     "queues": _Section(queues.section, queues.TITLE, standings=queues.standings),
     "everyday": _Section(everyday.section, everyday.TITLE, standings=everyday.standings),

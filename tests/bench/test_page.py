@@ -9,7 +9,7 @@ import pytest
 
 from bench import __main__ as command
 from bench import page, records
-from bench.page import cpu
+from bench.page import cpu, release
 from bench.peers.measuring import BASELINE, RAW, TASKS
 from bench.records import ROOT, Raw, Record
 
@@ -57,6 +57,21 @@ def test_cpu_shares_leave_out_the_backlog_that_is_answered_after_the_run():
     report = {"seconds": 10, "sent": 6_000, "rate_in_window": 400, "processor_us": {"bot": 2_000}}
 
     assert "bot 80%" in cpu.section(RESULTS["profile"].data | {"report": report})
+
+
+def _run(rate: float, *broken: str) -> Raw:
+    return {"options": {"seconds": 10}, "report": {"rate_in_window": rate, "memory": [], "broken": broken}}
+
+
+def test_release_section_compares_paired_runs_and_shows_failed_checks():
+    rates = ((100, 300), (200, 220), (400, 480))
+    pairs = [{"case": "peak", "release": _run(old), "current": _run(new)} for old, new in rates]
+    pairs[0]["current"] = _run(300, "2 guesses have no score")
+
+    section = release.section({"release": "old", "pairs": pairs})
+
+    assert "| 200 | 300 | 1.20 | 1.10 to 3.00 |" in section
+    assert "2 guesses have no score" in section
 
 
 def test_typed_tasks_are_compared_with_task_frameworks_and_failures_are_shown():
