@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from bench import records
@@ -29,6 +31,19 @@ COMPARISONS = [
 
 def test_the_readme_quotes_the_results():
     assert readme.outdated_lines(README, RESULTS) == []
+
+
+@pytest.mark.parametrize("database", ["SQLite", "PostgreSQL 2 ms away"])
+def test_the_readme_and_the_manual_quote_the_crowd_benchmark(database):
+    page = (ROOT / "bench/results/crowd.md").read_text("utf-8")
+    tapping, _, chat, app, *_ = re.findall(
+        rf"^\| This version \| {database} \| ([\d,]+) ", page, re.MULTILINE
+    )
+
+    assert re.search(rf"about {tapping} [a-z ]*{database}", README)
+    assert f"| {database} | {tapping} | {chat} | {app} |" in (ROOT / "docs/operating/scale.md").read_text(
+        "utf-8"
+    )
 
 
 @pytest.mark.parametrize("label", ["answers about ", "answer takes ", "tasks/s | ", "pickup, ms | "])

@@ -165,9 +165,8 @@ def _group_place(ctx: Context) -> _Place:
 
 
 def _private_place(ctx: Context, profile: Profile, attempts: _Attempts) -> _Place:
-    room = Room(
-        0, RoomKind.PRIVATE, ctx.actor.id, 0, ""
-    )  # it stands for the stored one, which need not exist
+    # This stands for the stored room, which need not exist.
+    room = Room(0, RoomKind.PRIVATE, ctx.actor.id, 0, "")
     mode, defaults = profile.settings.get("mode"), ctx.rules.defaults
     options = options_for(ctx.tx, room, ctx.actor.id, mode, defaults, last_level=profile.last_level)
     return _Place(_routed_game_id(ctx, room, profile, attempts), options)
