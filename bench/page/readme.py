@@ -41,7 +41,8 @@ def _game(load: Raw, baseline: Raw) -> list[str]:
     )
     return [
         f"with production defaults, {run['database']} and a simulated Telegram {run['options']['latency-ms']} ms away, "
-        f"an overloaded bot answers about {round(overload['report']['rate_in_window'], -1):,.0f} typed guesses a second.",
+        f"an overloaded bot answers about {round(overload['report']['rate_in_window'], -1):,.0f} "
+        "typed guesses a second.",
         f"At half of that, the median answer takes {run['report']['latencies']['answer']['p50']:,.0f} ms. "
         f"Against an aiogram bot that stores nothing, it has {peak:.1f} times the peak rate, "
         f"and uses {quiet_cpu:.1f} times the CPU when quiet.",
