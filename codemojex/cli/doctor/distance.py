@@ -31,5 +31,5 @@ def distance_finding(round_trip_ms: float) -> Finding:
     detail = f"PostgreSQL is {round_trip_ms:.1f} ms away (round trip)"
     if round(round_trip_ms, 1) < _FAR_MS:
         return Finding("database distance", Level.OK, detail)
-    fix = "to serve more players, run the bot in the same region as the database; see docs/operating/scale.md"
+    fix = "to serve more players, run the bot in the same region as the database"
     return Finding("database distance", Level.NOTE, detail, fix)
