@@ -9,8 +9,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from codemojex.game.refusals import GameRefused, NoSuchGame, NotAPlayer, NotYourGame
+from codemojex.game.refusals import GameRefused, GuessRefused, NoSuchGame, NotAPlayer, NotYourGame
 from codemojex.play.context.context import Context
+from codemojex.play.context.rate_limits import Refusal
 from codemojex.play.context.session import Session
 from codemojex.play.people import players, preferences, pseudonyms
 from codemojex.play.people.players import Person
@@ -32,7 +33,7 @@ class Movers:
 
     games: Mapping[int, GameView]
     rooms: Mapping[int, Room]
-    refusals: Mapping[int, GameRefused]
+    refusals: Mapping[int, Refusal]
     unchecked_ids: frozenset[int]
 
     @classmethod
@@ -51,7 +52,7 @@ class Movers:
         friend_ids = {ctx.actor.id for ctx, id in moves if id in rooms and rooms[id].kind is RoomKind.LINK}
         joined_room_ids = members.joined_room_ids(tx, friend_ids)
         people: dict[int, Person] = {}
-        refusals: dict[int, GameRefused] = {}
+        refusals: dict[int, Refusal] = {}
         for index, (ctx, game_id) in enumerate(moves):
             actor = ctx.actor
             try:
@@ -65,7 +66,7 @@ class Movers:
                 if actor.id not in stored and actor.id not in people:
                     ctx.check_may_join(games_by_id[game_id])
                 people[actor.id] = actor.person
-            except GameRefused as refusal:
+            except (GuessRefused, GameRefused) as refusal:
                 refusals[index] = refusal
         players.upsert_all(tx, people.values(), now)
         # Even a refused move in a private chat shows that the player has not blocked the bot.
