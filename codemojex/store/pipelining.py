@@ -36,7 +36,7 @@ def run_pipelined(tx: Connection, calls: Sequence[Callable[[], T]]) -> list[T]:
     if (
         connection.defers_statements
     ):  # this is one of the calls of an outer pipeline, whose round trips it shares
-        return await_(_run_all(_defer_together, calls))
+        return await_(_run_all(defer, calls))
     connection.defers_statements = True
     try:
         return await_(_run_all(connection.send_together, calls))
@@ -51,26 +51,31 @@ def run_both(tx: Connection, first: Callable[[], T], second: Callable[[], U]) ->
     return first_result, second_result
 
 
+Statement = Callable[[], Awaitable[object]]
+"""Sends a statement on its cursor, where the result arrives."""
+
+
+@types.coroutine
+def defer(statements: Sequence[Statement]) -> Generator[_Deferred, None, None]:
+    """Suspend the current call until its pipeline has sent these statements, and their cursors have the results."""
+    yield _Deferred(statements)
+
+
 @dataclass(frozen=True, slots=True)
-class DeferredStatement:
-    """A statement that has not been sent yet. Awaiting it suspends the call until its cursor has the result."""
-
-    send: Callable[[], Awaitable[object]]
-
-    def __await__(self) -> Generator[DeferredStatement, None, None]:
-        yield self
+class _Deferred:
+    statements: Sequence[Statement]
 
 
 class PipeliningConnection(Protocol):
     """What `run_pipelined` needs from the driver's connection.
 
     Attributes:
-        defers_statements: while this is set, a cursor awaits a `DeferredStatement` instead of sending its statement.
+        defers_statements: while this is set, a cursor awaits `defer` instead of sending its statement.
     """
 
     defers_statements: bool
 
-    async def send_together(self, statements: Sequence[DeferredStatement]) -> None:
+    async def send_together(self, statements: Sequence[Statement]) -> None:
         """Send the statements in order, and wait once for all their results."""
 
 
@@ -82,22 +87,22 @@ class _Call:
     """A call that is driven by hand. A task for each call would add a turn of the event loop to every round trip."""
 
     def __init__(self, function: Callable[[], Any]) -> None:
-        self.statement: DeferredStatement | None = None
+        self.statements: Sequence[Statement] = ()
         self.result: Any = None
         self._coroutine: Coroutine[Any, None, Any] = greenlet_spawn(copy_context().run, function)
 
     @types.coroutine
     def advance(self, error: BaseException | None = None) -> Generator[Any, None, None]:
         """Continue until the call defers its next statement, or returns. First raise ``error`` inside it, if given."""
-        self.statement = None
+        self.statements = ()
         while True:
             try:
                 awaited = self._coroutine.send(None) if error is None else self._coroutine.throw(error)
             except StopIteration as end:
                 self.result = end.value
                 return
-            if isinstance(awaited, DeferredStatement):
-                self.statement = awaited
+            if isinstance(awaited, _Deferred):
+                self.statements = awaited.statements
                 return
             try:
                 error = yield awaited  # the call waits for something else, such as a thread, so this task does too
@@ -105,34 +110,26 @@ class _Call:
                 error = interruption
 
 
-async def _defer_together(statements: Sequence[DeferredStatement]) -> None:
-    async def send_each() -> None:
-        for statement in statements:
-            await statement.send()
-
-    await DeferredStatement(send_each)
-
-
 async def _run_all(
-    send: Callable[[Sequence[DeferredStatement]], Awaitable[None]], functions: Sequence[Callable[[], T]]
+    send: Callable[[Sequence[Statement]], Awaitable[None]], functions: Sequence[Callable[[], T]]
 ) -> list[T]:
     calls: list[_Call] = []
     try:
         for function in functions:
             calls.append(_Call(function))
             await calls[-1].advance()
-        while waiting := [(call, call.statement) for call in calls if call.statement is not None]:
+        while waiting := [call for call in calls if call.statements]:
             try:
-                await send([statement for _, statement in waiting])
+                await send([statement for call in waiting for statement in call.statements])
             except BaseException as error:
                 # Raise the error inside one call, where SQLAlchemy translates it and discards a broken connection.
-                await waiting[0][0].advance(error)
+                await waiting[0].advance(error)
                 raise
-            for call, _ in waiting:
+            for call in waiting:
                 await call.advance()
     finally:
         for call in calls:
-            while call.statement is not None:
+            while call.statements:
                 with suppress(Exception):
                     await call.advance(_Stopped())
     return [call.result for call in calls]

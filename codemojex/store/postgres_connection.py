@@ -17,7 +17,7 @@ import psycopg
 from sqlalchemy import Engine
 
 from codemojex.store import postgres
-from codemojex.store.pipelining import DeferredStatement
+from codemojex.store.pipelining import Statement, defer
 
 T = TypeVar("T")
 
@@ -39,13 +39,14 @@ class _Connection(psycopg.AsyncConnection[Any]):
 
     defers_statements = False
 
-    async def send_together(self, statements: Sequence[DeferredStatement]) -> None:
-        await _with_deadline(self, self._send_pipeline(statements))
+    async def send_together(self, statements: Sequence[Statement]) -> None:
+        is_alone = len(statements) == 1  # a pipeline would only add work
+        await _with_deadline(self, statements[0]() if is_alone else self._send_pipeline(statements))
 
-    async def _send_pipeline(self, statements: Sequence[DeferredStatement]) -> None:
+    async def _send_pipeline(self, statements: Sequence[Statement]) -> None:
         async with self.pipeline():
             for statement in statements:
-                await statement.send()
+                await statement()
 
     async def commit(self) -> None:
         await _with_deadline(self, super().commit())
@@ -57,7 +58,7 @@ class _Connection(psycopg.AsyncConnection[Any]):
 class _Cursor(psycopg.AsyncCursor[Any]):
     async def execute(self, *args: Any, **kwargs: Any) -> Self:
         if cast(_Connection, self.connection).defers_statements:
-            await DeferredStatement(partial(super().execute, *args, **kwargs))
+            await defer([partial(super().execute, *args, **kwargs)])
             return self
         return await _with_deadline(self.connection, super().execute(*args, **kwargs))
 

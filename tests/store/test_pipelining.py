@@ -60,7 +60,7 @@ async def test_calls_share_their_round_trips(postgres_store):
 async def test_an_inner_pipeline_shares_the_round_trips_of_the_outer_one(postgres_store):
     with round_trips(postgres_store) as sizes:
         await postgres_store.transact(lambda tx: register_all(tx, 2, partial(register_all, tx, 4)))
-    assert len(sizes) == 3
+    assert sizes == [1, 6, 3]
 
 
 @on_postgres
