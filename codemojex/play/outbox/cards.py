@@ -58,7 +58,7 @@ DELETED_POST = -1
 """The `Card.topic` of a daily post that the group has deleted. Unlike a board, it is sent again only on request."""
 
 # This must match the condition of uq_notices_card_waiting exactly, or the database will not use that index.
-NEVER_SENT_SQL = "card_id IS NOT NULL AND sent_at IS NULL AND failure IS NULL AND sends = 0"
+IS_NEVER_SENT = text("card_id IS NOT NULL AND sent_at IS NULL AND failure IS NULL AND sends = 0")
 
 
 class CardKind(StrEnum):
@@ -392,10 +392,10 @@ _SELECT_BY_GAME_AND_PLAYER = (
 _SELECT_BY_IDS = select(cards).where(in_list(cards.c.id, "ids")).order_by(cards.c.chat_id, cards.c.id)
 # The weakest lock is enough: it only keeps a card from being deleted with its player.
 _HOLD_SHOWN_BY_IDS = _SELECT_BY_IDS.where(~_IS_RESERVED).with_for_update(of=cards, read=True, key_share=True)
-_DELETE_UNSENT_NOTICES = delete(notices).where(in_list(notices.c.card_id, "cards"), text(NEVER_SENT_SQL))
+_DELETE_UNSENT_NOTICES = delete(notices).where(in_list(notices.c.card_id, "cards"), IS_NEVER_SENT)
 _UPDATE_DRAFT_EDITS = (
     update(notices)
-    .where(in_list(notices.c.card_id, "cards"), text(NEVER_SENT_SQL))
+    .where(in_list(notices.c.card_id, "cards"), IS_NEVER_SENT)
     .where(notices.c.priority == Priority.DRAFT.value)
     .returning(notices.c.id, notices.c.chat_id)
 )
@@ -439,7 +439,7 @@ def upsert_notice(dialect: str, *, replace_data: bool = False) -> Any:
     # The card's content has changed, so reset ``unreadable_by`` to let a sender try rendering it again.
     values = {"unreadable_by": literal_column("0"), **replacements}
     statement = insert.on_conflict_do_update(
-        index_elements=["card_id"], index_where=text(NEVER_SENT_SQL), set_=values
+        index_elements=["card_id"], index_where=IS_NEVER_SENT, set_=values
     )
     return statement.returning(notices.c.id)
 

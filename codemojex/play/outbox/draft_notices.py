@@ -8,7 +8,7 @@ from functools import cache
 from operator import itemgetter
 from typing import Any, NamedTuple
 
-from sqlalchemy import Connection, bindparam, case, literal, literal_column, select, text, true
+from sqlalchemy import Connection, bindparam, case, literal, literal_column, select, true
 
 from codemojex.play.outbox import cards, kinds
 from codemojex.play.outbox.outbox import Mint, NoticeRef, dump_data
@@ -81,7 +81,7 @@ def _upsert_edits(dialect: str) -> Any:
     }
     return insert.on_conflict_do_update(
         index_elements=["card_id"],
-        index_where=text(cards.NEVER_SENT_SQL),
+        index_where=cards.IS_NEVER_SENT,
         # The card's content has changed, so a sender may try to render it again.
         set_=changes | {"unreadable_by": literal_column("0")},
     ).returning(notices.c.id, notices.c.chat_id, notices.c.game_id, notices.c.priority)
