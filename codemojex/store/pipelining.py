@@ -22,7 +22,9 @@ U = TypeVar("U")
 
 
 def run_pipelined(tx: Connection, calls: Sequence[Callable[[], T]]) -> list[T]:
-    """Run ``calls``, which all use ``tx``, and return their results in order. On SQLite they run one after another.
+    """Run ``calls``, which all use ``tx``, and return their results in order.
+
+    On SQLite, and on a connection that a `Store` did not open, they simply run one after another.
 
     The calls take turns between statements, and row locks do not keep them apart, because they share a transaction.
     A call must therefore not write anything that another call reads. It must not use a savepoint either.
@@ -30,12 +32,10 @@ def run_pipelined(tx: Connection, calls: Sequence[Callable[[], T]]) -> list[T]:
     If a call raises, the others are stopped at their next statement, and the first error propagates. The caller must
     then roll back, because every call may have done part of its work.
     """
-    if len(calls) < 2 or tx.dialect.name != "postgresql":
-        return [call() for call in calls]
     connection = cast(PipeliningConnection, tx.connection.driver_connection)
-    if (
-        connection.defers_statements
-    ):  # this is one of the calls of an outer pipeline, whose round trips it shares
+    if len(calls) < 2 or not hasattr(connection, "defers_statements"):
+        return [call() for call in calls]
+    if connection.defers_statements:  # these calls are part of an outer pipeline, and share its round trips
         return await_(_run_all(defer, calls))
     connection.defers_statements = True
     try:
