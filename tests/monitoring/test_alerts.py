@@ -213,6 +213,7 @@ METRIC_TRIGGERS: dict[tuple[str, ...], Trigger] = {
         ("codemojex_miniapp_errors_total", reason): _miniapp_error(reason)
         for reason in ("auth_missing", "auth_invalid", "auth_expired", "unavailable", "server_full")
     },
+    ("codemojex_miniapp_newcomers_total", "refused"): _set("miniapp.door.refused", 1),
     ("codemojex_reactions_total",): _set("outbound.notifier.counts.reactions", 1),
     ("codemojex_reassured_total",): _set("bot.outage_notifier.notified", 1),
     ("codemojex_send_backoffs_total",): _set("outbound.notifier.throttle.backoffs", 1),
