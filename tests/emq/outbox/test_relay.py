@@ -151,7 +151,7 @@ async def test_large_rows_are_sent_in_order_a_few_at_a_time(shop, conn, monkeypa
     send_batch = Mock(wraps=sender.send_batch)
     monkeypatch.setattr(sender, "send_batch", send_batch)
 
-    await shop.work(conn)
+    await shop.worker(conn, concurrency=1).run(until_empty=True)  # concurrent jobs may start in any order
 
     assert [len(call.args[1].ids) for call in send_batch.call_args_list] == [2, 2]
     assert shop.ran == labels
