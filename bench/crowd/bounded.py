@@ -92,7 +92,7 @@ class BoundedRun(Run[C]):
         }
 
     async def _wait_for_delivery(self, monitor: Monitor) -> None:
-        """Wait until the bot has finished the requests and updates in hand, and has delivered every result."""
+        """Wait until the bot has finished its current requests and updates, and has delivered every result."""
         deadline, admitted = time.monotonic() + self._options.patience_s, -1
         while time.monotonic() < deadline:
             counts = await monitor.counts()

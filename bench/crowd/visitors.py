@@ -44,7 +44,7 @@ class Visitors(Crowd):
 
     Attributes:
         most_playing: the most people who had a board at the same time.
-        failures: the requests that were refused for good, by cause.
+        failures: the requests that failed and were not retried, by cause.
     """
 
     def __init__(self, system: System, options: SwarmOptions, think_s: float) -> None:
