@@ -40,7 +40,7 @@ _HANDSHAKE_REFUSALS = {
 
 
 def script_advice(reply: str) -> str | None:
-    """Return advice on how to fix it, if an error reply means that the server cannot run emq's scripts."""
+    """If an error reply means that the server cannot run emq's scripts, return advice on how to fix that."""
     return _look_up(_SCRIPT_LIMITS, reply)
 
 

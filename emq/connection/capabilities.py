@@ -1,6 +1,7 @@
 """Finds out whether a server can run emq's scripts.
 
-It tries the commands rather than trusting the version, because compatible servers such as Kvrocks report an old one.
+It tries the commands that the scripts need, instead of checking the server's version, because compatible servers such
+as Kvrocks report an old version number.
 """
 
 from __future__ import annotations
@@ -27,7 +28,8 @@ async def find_limitation(conn: Connector, queue: str) -> str | None:
         NotSent, Uncertain: the connection failed.
     """
     k = Keyspace(queue)
-    # Nothing is stored at the base key, so these reads are cheap.
+    # These reads are cheap, because `k.base` is only the prefix of the queue's keys, and nothing is stored under that
+    # name.
     probes = {
         "SMISMEMBER": ("SMISMEMBER", k.base, "0"),
         "ZMSCORE": ("ZMSCORE", k.base, "0"),

@@ -45,15 +45,15 @@ _BLOCK_MARGIN_S = 5.0
 _SHARING_COMMANDS = frozenset(
     "DEL EXISTS GET HEXISTS HGET HGETALL HMGET LRANGE PTTL PUBLISH PUBSUB SET SMEMBERS ZCARD ZMSCORE ZRANGE".split()  # noqa: SIM905
 )
-"""The commands that may share a connection with other requests, as scripts do. Any other command gets a connection to
-itself, because it might block the connection or change its state.
+"""The commands that may share a connection with other requests. Scripts may share one too. Any other command gets a
+connection to itself, because it might block the connection or change the connection's state.
 """
 
 _READ_COMMANDS = frozenset(
     """EXISTS GET HEXISTS HGET HGETALL HKEYS HMGET HSCAN HSTRLEN LLEN LRANGE MGET PTTL PUBSUB SMEMBERS SMISMEMBER
     SRANDMEMBER TIME ZCARD ZMSCORE ZRANGE ZRANGEBYLEX ZREVRANGE ZREVRANGEBYLEX ZREVRANK ZSCAN""".split()  # noqa: SIM905
 )
-"""The commands with which emq reads. They are safe to repeat after a lost reply."""
+"""The read-only commands that emq uses. They are safe to repeat after a lost reply."""
 
 log: logging.Logger = logging.getLogger("emq.connection")
 
@@ -130,18 +130,19 @@ async def connect(
     ``async with emq.connect(url) as conn:`` closes the connector on exit. If you use ``await emq.connect(url)``
     instead, close the connector yourself.
 
-    The process leases a node id for its job ids until its last connector closes. If no node id can be leased, emq logs
-    a warning and uses a random one.
+    Every job id contains a node id, a number that keeps this process's ids distinct from those of other processes. The
+    process leases its node id from the server, and keeps the lease until its last connector closes. If no node id can
+    be leased, emq logs a warning and uses a random one.
 
     A warning is logged, once per process, if the server's ``maxmemory-policy`` lets it evict keys.
 
     Args:
         url: ``redis://``, ``rediss://``, ``unix://``, or their cluster and sentinel forms; see emq/connection/urls.py.
-        wire: 4 uses Lua scripts, 6 requires native commands, and "auto" uses native commands if every primary supports
-            them.
+        wire: whether to use native commands, which emq's optional server module provides in place of some Lua scripts.
+            4 uses only Lua scripts, 6 requires the native commands, and "auto" uses them if every primary has them.
         node: this process's node id (0-1023), as an alternative to EMQ_NODE. If you pass it, no node id is leased.
-        remember_ms: how long a completed job's id is remembered, so that a resent job does not run twice.
-            With 0, the id is forgotten immediately, as in EchoMQ.
+        remember_ms: how long a completed job's id is remembered, so that a resent job does not run twice. With 0, the
+            id is forgotten immediately, as it is in EchoMQ, the queue whose protocol emq implements.
         within_s: seconds to keep retrying while the server is unreachable, for a program that may start before its
             server. Pass 0 to try only once, or ``None`` to retry forever.
 
@@ -259,7 +260,8 @@ class Connector:
         """
         self._check_usable()
         if self._topology.clustered:
-            # A node never redirects SCAN, so a stale list of primaries would go unnoticed. Refresh the list first.
+            # Other commands find out from a redirection that the list of primaries is out of date. A node never
+            # redirects SCAN, so refresh the list first, or the scan could miss a primary.
             await self._topology.refresh()
         seen_names: set[str] = set()
         async for keys in scan(self._topology, QUEUE_KEYS_PATTERN):
@@ -275,7 +277,7 @@ class Connector:
 
     @property
     def executor(self) -> Executor:
-        """How leases were last extended: ``native`` or ``scripts``."""
+        """Whether the latest lease extension used native commands (``native``) or Lua scripts (``scripts``)."""
         return self._executors.last
 
     async def command(self, *words: Word) -> Reply:
@@ -291,7 +293,9 @@ class Connector:
         return checked(reply)
 
     async def pipeline(self, commands: Sequence[Sequence[Word]]) -> list[Reply]:
-        """Pipeline commands for one queue. Errors are returned as :class:`emq.connection.resp.ServerError` values.
+        """Send several commands for one queue in a pipeline, and return their replies.
+
+        An error reply is not raised, but returned as a :class:`emq.connection.resp.ServerError` value.
 
         Raises:
             EmptyPipeline: ``commands`` is empty.
@@ -341,8 +345,8 @@ class Connector:
         """Run one script, loading it first if the server lacks it. A script that writes is never executed twice.
 
         Args:
-            migration_timeout_s: the maximum number of seconds to wait for a migrating slot, if that is shorter than the
-                URL's ``migration_timeout``.
+            migration_timeout_s: the maximum number of seconds to wait while the keys' hash slot migrates to another
+                cluster node. If the URL's ``migration_timeout`` is shorter, it applies instead.
 
         Raises:
             Stale, NotActive, WrongKind, ServerRefused: the script or the server rejected the call.
@@ -395,7 +399,8 @@ class Connector:
         primary supports that command, the command is used instead.
 
         Args:
-            calls: each call's keys, arguments and any item columns. All keys must be in one slot.
+            calls: a tuple for each call, with its keys, its arguments and, optionally, columns of further arguments
+                that hold one value for each item of a batch. All keys must be in one hash slot.
             unanswered: the maximum number of calls awaiting a reply; unlimited by default.
 
         Returns:
@@ -552,8 +557,9 @@ class Connector:
             raise EmptyPipeline("there is nothing to send")
         self._check_usable()
         load = _load_command(script) if script else None
-        # If a claim's reply is lost, no worker can run its jobs until their leases expire. A claim therefore
-        # does not share a connection, where another request's failure could lose its reply.
+        # The claim script leases jobs to a worker. If its reply is lost, no worker can run those jobs until their
+        # leases expire. A claim therefore gets a connection to itself: on a shared one, another request's failure could
+        # close the connection before the reply arrives.
         share = share and not (script and script.name == "claim")
         is_read = is_read or (script is not None and only_reads(script))
         wait_s = min(migration_timeout_s, self._migration_timeout_s, longest_wait_s.get())
@@ -561,8 +567,9 @@ class Connector:
         def make(kind: type[Delivery], part: Frames) -> Delivery:
             return kind(self._topology, slot, part, load, self._timeout_s, wait_s, self._pool, share, is_read)
 
-        # Only a batch that may share a connection is split around its large commands. Other commands may depend on
-        # the connection's state, as they do after MULTI, so they must stay on one connection.
+        # `SplitDelivery` sends each large command on a separate connection, so it is used only for a batch that may
+        # share a connection. In any other batch, the commands may depend on the connection's state, as they do after
+        # MULTI, so they must all stay on one connection.
         if share and (indexes := large_indexes(frames)):
             return SplitDelivery(frames, indexes, make)
         return make(Delivery, frames)
@@ -574,7 +581,8 @@ class Connector:
 
     def _check_loop(self) -> None:
         if asyncio.get_running_loop() is not self._loop:
-            # The error is `Closed` because callers do not retry after it. They would retry a plain `NotSent` forever.
+            # Raise `Closed`, because callers give up when they get it. After its base class `NotSent` they retry, and
+            # since this error is permanent, they would retry forever.
             raise Closed(
                 "this connector belongs to another event loop: call emq.connect on this one. "
                 "Each asyncio.run creates a new loop, and by default so does each pytest-asyncio test"

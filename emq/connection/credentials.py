@@ -1,4 +1,4 @@
-"""Asks the redis-py ``CredentialProvider`` that a URL names for a new connection's user name and password.
+"""Gets the user name and password for a new connection from the redis-py ``CredentialProvider`` named in the URL.
 
 A provider usually blocks on a network call, and redis-py would run it on the event loop. emq runs it in a thread
 instead, with a deadline. Error messages never quote what the provider returned or raised, because either may contain
@@ -15,8 +15,8 @@ import sys
 import time
 import traceback
 
-# This lock is shared with the provider's thread, which is a real OS thread even under gevent, so it must be one that
-# gevent does not patch.
+# The module's lock is also used from the provider's thread, which is a real OS thread even under gevent. The lock
+# therefore comes from `_thread`, whose `RLock` gevent does not patch.
 from _thread import RLock
 from collections.abc import Callable
 from importlib.machinery import PathFinder
@@ -35,11 +35,13 @@ Credentials: TypeAlias = tuple[str | bytes | None, str | bytes]
 """A user name, if the provider has one, and a password."""
 
 IMPORT_TIMEOUT_S = 30.0
-"""A cloud's SDK can take several seconds to load on a small machine, so the import has a deadline of its own."""
+"""The deadline for importing the provider's module. It is separate from the deadline for calling the provider, because
+the module may load a cloud SDK, which can take several seconds on a small machine.
+"""
 
 
 class _Call(Generic[T]):
-    """A step that runs a provider's code in a thread. Connections on any event loop can wait for it."""
+    """Imports or calls a provider in a thread. Connections on any event loop can wait for the outcome."""
 
     def __init__(self, step: Callable[[str], T | EmqError], path: str) -> None:
         self.started_at = time.monotonic()
@@ -123,7 +125,8 @@ def _join_or_start(step: Callable[[str], T | EmqError], path: str, timeout_s: fl
 def _ask(path: str) -> Credentials | EmqError:
     """Ask the provider for credentials, and return them.
 
-    emq's own errors are returned instead of raised, so any exception must come from the provider or its module.
+    This function returns emq's own errors instead of raising them. The caller can therefore attribute any raised
+    exception to the provider or its module.
     """
     if isinstance(provider := _load(path), EmqError):
         return provider
@@ -141,14 +144,16 @@ def _ask(path: str) -> Credentials | EmqError:
 
 def _is_imported(path: str) -> bool:
     module_name, _, name = path.partition(":")
-    # This runs on the event loop, so it must not call a module's own __getattr__.
+    # Look in the module's __dict__ instead of using `hasattr`. That could call a __getattr__ that the module defines,
+    # and the provider's code must not run on the event loop, where this function is called.
     return name in getattr(sys.modules.get(module_name), "__dict__", ())
 
 
 def _load(path: str) -> CredentialProvider | MalformedUrl:
     module_name, _, name = path.partition(":")
-    # The provider's module may itself connect while it is being imported. Importing it again from this thread would
-    # wait for that import, which is waiting for this thread, so skip the import if the provider is already defined.
+    # Skip the import if the provider is already defined, to avoid a deadlock. The provider's module may itself connect
+    # to the queue server while another thread is importing it. An import here would then wait for that thread, which is
+    # waiting for this one to return the credentials.
     if not _is_imported(path):
         try:
             _add_working_directory(module_name.partition(".")[0])
@@ -173,7 +178,8 @@ def _load(path: str) -> CredentialProvider | MalformedUrl:
 def _add_working_directory(package: str) -> None:
     """Add the working directory to `sys.path` if the package is found only there.
 
-    `emq work` imports from that directory, and the other commands must find the same provider.
+    `emq work` imports the application from that directory, so it finds a provider there. The other `emq` commands must
+    be able to find the same provider.
     """
     is_found = package in sys.modules or importlib.util.find_spec(package)
     if not is_found and not sys.flags.safe_path and PathFinder.find_spec(package, [os.getcwd()]):

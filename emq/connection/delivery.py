@@ -25,8 +25,8 @@ if TYPE_CHECKING:
     from .topology import Topology
 
 _ASKING_COMMAND = pack(("ASKING",))
-# A command is resent after at most this many consecutive NOSCRIPT replies and redirections, so that a redirection
-# loop ends.
+# After NOSCRIPT replies and redirections, a command is resent at most this many times in a row. The limit ends a loop
+# in which nodes keep redirecting to each other.
 _MAX_RESENDS = 60
 # After this many resends, each further one pauses first, to give the nodes time to agree on the slot's owner.
 _IMMEDIATE_RESENDS = 4
@@ -35,7 +35,8 @@ _UNAVAILABLE_WAIT_S = 2.0
 _PAUSE_STEP_S = 0.02
 _MAX_PAUSE_S = 0.2
 _UNAVAILABLE_CODES = ("TRYAGAIN", "CLUSTERDOWN")
-# A replica answers with these errors. It sends the last two while it has not yet synchronized with its primary.
+# These errors suggest that the server is a replica. A replica sends MASTERDOWN or LOADING while it has not yet
+# synchronized with its primary.
 _REPLICA_CODES = ("READONLY", "MASTERDOWN", "LOADING")
 
 
@@ -45,8 +46,9 @@ class _Attempt:
 
     Attributes:
         resends: the number of consecutive NOSCRIPT replies and redirections that these commands have received.
-        cause: the error code that caused the resend, or ``held`` for commands that were held back.
-        server: where to send them; by default the owner of the slot.
+        cause: the error code that caused the resend, or ``held`` if these commands were the ``held_indexes`` of an
+            earlier attempt. It is empty for the first attempt.
+        server: the server to send the commands to. By default, this is the owner of the slot.
         held_indexes: the commands to send once those in ``indexes`` have been answered. While a slot is migrating,
             only one command is retried, and the others wait here.
     """
@@ -65,9 +67,10 @@ class Delivery:
         topology: finds the server for each slot.
         slot: the slot of every command's keys.
         frames: the packed commands.
-        load_command: the packed SCRIPT LOAD that fixes NOSCRIPT, if the commands are scripts.
+        load_command: if the commands call a script, the packed SCRIPT LOAD command to send after a NOSCRIPT reply.
         timeout_s: a request fails if no data arrives for this many seconds.
-        migration_timeout_s: seconds to wait for a migrating slot; after that, TRYAGAIN is the reply.
+        migration_timeout_s: how many seconds to keep retrying while the slot migrates to another node. After that, the
+            server's TRYAGAIN error is returned as the command's reply.
         pool: lends a connection for each exchange. No connection is held during the pauses between exchanges. By
             default, the number of connections is not limited.
         share: whether other requests may use the connection at the same time. If so, the commands must not block.
@@ -147,8 +150,8 @@ class Delivery:
         finally:
             await self._pool.give_back(loan)
         to_resend = self._store_replies(attempt, replies)
-        # If the server now answers as a replica, look for the new primary. Replies on a retired connection are
-        # ignored for this purpose, because that connection has already been replaced.
+        # If the server answers as a replica, there has been a failover, so look for the new primary. Skip that if the
+        # connection is already retired: it takes no more requests, so later ones connect afresh anyway.
         if any(map(_is_from_replica, replies)) and not loan.wire.is_retired:
             with contextlib.suppress(NotSent):
                 await self._topology.refresh()
@@ -222,8 +225,9 @@ class Delivery:
     def _is_retryable(self, error: ServerError) -> bool:
         if error.code == "NOSCRIPT":
             return self._load_command is not None
-        # TRYAGAIN is retried even if the URL names no cluster, because a cluster proxy forwards it. The codes below
-        # can be handled only by a client that knows the cluster's nodes.
+        # TRYAGAIN is retried even if the URL is not a cluster URL, because a proxy in front of a cluster forwards that
+        # error. CLUSTERDOWN, MOVED and ASK are retried only with a cluster URL, because handling them requires knowing
+        # the cluster's nodes.
         if error.code == "TRYAGAIN":
             return time.monotonic() < self._started_at + self._migration_timeout_s
         if error.code == "CLUSTERDOWN" and self._topology.clustered:
@@ -234,7 +238,9 @@ class Delivery:
         self, attempt: _Attempt, redirecting_server: Server, error: ServerError, indexes: list[int]
     ) -> _Attempt:
         if error.code == "TRYAGAIN":
-            # Retry at the slot's owner, because the migration may finish or be cancelled in the meantime.
+            # The new attempt names no server, so it goes to the slot's owner, even if ASK had redirected this attempt
+            # elsewhere. The migration may finish or be cancelled before the retry, so that redirection may no longer
+            # hold.
             return _Attempt(indexes[:1], cause=error.code, held_indexes=attempt.held_indexes or indexes[1:])
         server = redirecting_server
         if error.code in ("MOVED", "ASK"):

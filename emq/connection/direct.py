@@ -1,11 +1,12 @@
 """Lets a blocking enqueue use a socket in its caller's thread, which is faster than waking the producer's event loop.
 
-The loop opens every connection and handles every error reply. After it has sent a command, it lends the connection to
-the threads that enqueue. A lent connection is called a *line*. A thread that finds no free line sends its command
-through the loop, on the loop's shared connection.
+A producer is emq's blocking client, and runs an event loop in a background thread. That loop opens every connection and
+handles every error reply. After the loop has sent a command on a connection, it lends the connection to the threads
+that enqueue. A lent connection is called a *line*. A thread that finds no free line sends its command through the loop,
+on the loop's shared connection.
 
-A signal handler may raise an exception at any point in the calling thread, which could leave the list of lines half
-changed. Only the loop therefore adds and removes lines.
+Only the loop adds and removes lines. In a calling thread, a signal handler may raise an exception at any point, which
+could leave the list of lines half changed.
 """
 
 from __future__ import annotations
@@ -37,8 +38,8 @@ if TYPE_CHECKING:
     from .stream import Stream
 
 MAX_FRAME_BYTES = 1 << 16
-"""A larger command is sent through the event loop, whose timeout restarts whenever data moves. A slow upload
-therefore does not time out there.
+"""The size of the largest command that is sent on a line. A larger one is sent through the event loop, whose timeout
+restarts whenever data moves, so that a slow upload does not time out.
 """
 
 INTERRUPTED_MESSAGE = "the producer was closed before the reply arrived; retry with a new producer"
@@ -50,9 +51,10 @@ _is_worker = False
 
 @contextlib.contextmanager
 def one_line_per_producer() -> Iterator[None]:
-    """While in this block, limit every producer in the process to one line for each hash slot.
+    """While in this block, limit every producer in the process to one line, or on a cluster to one per hash slot.
 
-    A worker uses this, because its many threads could otherwise use up a small server's connections.
+    A worker process uses this, because each of its many threads could otherwise get a line of its own, and together
+    they could reach a small server's connection limit.
     """
     global _is_worker
     previous, _is_worker = _is_worker, True
@@ -66,7 +68,7 @@ class _Line:
     """A connection that the event loop has lent to the threads that enqueue.
 
     Attributes:
-        lock: held by the thread that uses it.
+        lock: held by the thread that is using the line.
         is_clean: whether the line can be used. This is false during an exchange, and therefore stays false if the
             exchange is interrupted.
     """
@@ -86,8 +88,8 @@ class _Line:
     def check(self) -> bool:
         """Return whether the line can be used.
 
-        It cannot if the server has closed it or sent unexpected data, or if another connection to that server was
-        lost.
+        A line is unusable if the server has closed it or has sent unexpected data on it, or if another connection to
+        the same server was lost.
         """
         if self.is_clean and (
             self.server.lost != self._lost_before or self._reader.has_data() or self._poller.poll(0)
@@ -128,8 +130,8 @@ class DirectConnector:
         self._timeout_s = endpoint.socket_timeout_s
         self._is_clustered = endpoint.kind is Kind.CLUSTER
         self._max_lines = endpoint.max_connections // 2 if hasattr(select, "poll") else 0
-        # Additional lines are faster only if the server is nearby. A server that needs TLS rarely is, so it gets one
-        # line.
+        # Using several lines at once is faster only if the server is nearby. A server that requires TLS is usually
+        # remote, so with TLS each slot gets one line.
         self._lines_per_slot = 1 if endpoint.tls or _is_worker else self._max_lines
         self._lines_by_slot: defaultdict[int, list[_Line]] = defaultdict(list)
         self._closed = False
@@ -167,8 +169,9 @@ class DirectConnector:
         for line in self._all_lines():
             with contextlib.suppress(OSError):
                 line.stream.socket.shutdown(socket.SHUT_RDWR)
-            # Wait for the lock only briefly. The thread that holds it may have been interrupted by a signal handler
-            # that is itself waiting for this method.
+            # Wait for the lock only briefly, because it may never be released. The thread that holds it may have been
+            # interrupted by a signal handler that closes the producer, and is therefore waiting for this method to
+            # return.
             is_free = line.lock.acquire(timeout=_CLOSE_WAIT_S)
             line.close()
             if is_free:

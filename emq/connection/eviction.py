@@ -50,7 +50,10 @@ async def _check_server(server: Server) -> None:
 
 
 async def _read_policy(server: Server) -> str | None:
-    """Return the eviction policy, if this user may read it. Managed services often allow INFO but not CONFIG."""
+    """Return the eviction policy, or ``None`` if the server does not reveal it to this client.
+
+    INFO is tried first, because managed services often allow INFO but not CONFIG.
+    """
     info = await exchange(server, pack(("INFO", "memory")))
     if isinstance(info, bytes) and (match := re.search(rb"\bmaxmemory_policy:([\w-]+)", info)):
         return match[1].decode()

@@ -1,4 +1,7 @@
-"""Batches of encoded commands, called frames. A batch can be encoded while its first frames are being sent."""
+"""Batches of frames, where a frame is one encoded command.
+
+The later frames of a batch can be encoded while its first frames are being sent.
+"""
 
 from __future__ import annotations
 
@@ -10,8 +13,8 @@ T = TypeVar("T")
 Frames: TypeAlias = Sequence[bytes]
 
 LARGE_BYTES = 1_000_000
-"""A server may refuse a frame above this size. Its limits cannot be set below 1 MiB, and the difference leaves room
-for the keys and other arguments that accompany a payload.
+"""A frame above this size may exceed a server's size limits, which cannot be set below 1 MiB. The value is a little
+under 1 MiB, because sometimes only a frame's payload is measured, and the keys and other arguments need room too.
 """
 
 _FIRST_CHUNK_FRAMES = 125
@@ -25,8 +28,9 @@ class LazySequence(Sequence[T], Generic[T]):
         count: its length.
         make_item: returns the nth item. It must not raise, because earlier items may already have been sent.
         unanswered: the maximum number of items awaiting a reply. A server processes everything that it has received
-            from one client before it serves the others, so this limits how long they wait.
-        sizes: the size of each item, or at least of its payload, if any item can exceed `LARGE_BYTES`.
+            from one client before it serves other clients, so this limits how long those clients wait.
+        sizes: the size in bytes of each item, or of just its payload. This may be omitted if no item can exceed
+            `LARGE_BYTES`.
     """
 
     def __init__(
@@ -71,7 +75,7 @@ def _large_among(sizes: Iterable[int]) -> list[int]:
 def chunk_frames(frames: Frames) -> Iterator[bytes]:
     """Yield ``frames`` in growing chunks, so that the server can start early.
 
-    If unanswered frames are limited, each frame is its own chunk.
+    If the batch limits how many frames may await a reply, each frame is yielded as its own chunk.
     """
     if max_unanswered(frames):
         yield from frames

@@ -13,7 +13,9 @@ _SET_VERSION_IF_MISSING = pack(("SET", VERSION_KEY, PROTOCOL_VERSION, "NX"))
 
 
 async def check_version(send: Callable[[Sequence[bytes]], Awaitable[list[Reply]]], address: str) -> None:
-    """Verify the version key, and create it if it is missing. Skip the check on a cluster node that redirects.
+    """Check the protocol version that the server stores in `VERSION_KEY`, and create that key if it is missing.
+
+    The check is skipped if the server is a cluster node that redirects the request to another node.
 
     Args:
         send: sends packed commands and returns their replies.

@@ -1,9 +1,10 @@
-"""Sends each large command alone, because a server closes the connection of a command that exceeds its limits.
+"""Sends each large command alone, because a server closes the connection if a command exceeds its size limits.
 
-If a command exceeds ``proto-max-bulk-len``, the server sends a protocol error before it closes the connection, but
-the TCP reset often destroys that reply. If it exceeds ``client-query-buffer-limit``, the server sends nothing. Hosted
-servers rarely reveal either setting. When a large command's connection closes, emq therefore sends up to two probes,
-to distinguish a refusal from a network failure.
+If a command exceeds ``proto-max-bulk-len``, the server sends a protocol error before it closes the connection, but the
+TCP reset often destroys that reply. If a command exceeds ``client-query-buffer-limit``, the server closes the
+connection without a reply. Either refusal can therefore look like a network failure, and hosted servers rarely reveal
+the two settings. To tell a refusal from a failure, emq sends up to two test requests, called probes, after a large
+command's connection has closed.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ class _DroppedForSize(Uncertain):
 
 
 class SplitDelivery:
-    """Sends a batch in order: each large command alone, and the commands between them together.
+    """Sends a batch in order. Each large command goes alone, and consecutive small commands go together.
 
     Args:
         large_indexes: the positions of the large commands.
@@ -58,7 +59,8 @@ class SplitDelivery:
                 replies += error.replies
                 failure = error
                 if not isinstance(error, _DroppedForSize):
-                    # A retry may still deliver the failed command, so stop here. Later commands must not overtake it.
+                    # The command was not dropped for its size, so the caller's retry may still deliver it. Stop here,
+                    # so that the later commands do not run before it.
                     break
             except EmqError as error:
                 if not replies:
@@ -100,8 +102,8 @@ class _LargeDelivery(Delivery):
         except ConnectionBroken as error:
             if not (_has_refusal(error.replies) or await self._is_refused(loan.server)):
                 raise
-        # The server closes the connection after a refusal, but that may not have arrived yet. Close it now, so that
-        # it is not reused.
+        # The server closes the connection after a refusal, but this side may not have noticed that yet. Close the
+        # connection here too, so that it is not reused.
         loan.wire.abort()
         message = (
             f"a value of {max(_word_sizes(self._frames[0])):,} bytes exceeds the server's proto-max-bulk-len: "
@@ -116,8 +118,9 @@ class _LargeDelivery(Delivery):
             # The first probe is a harmless command of the same size.
             if replies := await _probe(server, pack(("PING", *map(bytes, sizes))), self._timeout_s):
                 return _has_refusal(replies)
-            # The second probe sends only the header that announces the largest argument's size. The server then has
-            # no unread data when it closes the connection, so no TCP reset destroys its reply.
+            # The first probe got no reply either. The second probe sends only the header that announces the largest
+            # argument's size, without the argument. If the server refuses that size, it has no unread data when it
+            # closes the connection, so there is no TCP reset to destroy its reply.
             if _has_refusal(
                 await _probe(server, b"*2\r\n$4\r\nPING\r\n$%d\r\n" % max(sizes), _REFUSAL_WAIT_S)
             ):

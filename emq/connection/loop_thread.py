@@ -10,8 +10,8 @@ import os
 import socket
 import threading
 
-# gevent does not patch this lock, so waiting for it blocks every greenlet. Code that holds it must not yield or
-# block.
+# gevent does not patch this lock, so waiting for it blocks every greenlet in the thread. Code that holds it must
+# therefore neither block nor switch to another greenlet.
 from _thread import RLock
 from collections import deque
 from collections.abc import Awaitable, Callable, Coroutine
@@ -39,8 +39,8 @@ _running_threads: set[LoopThread] = set()
 class _Loop(asyncio.SelectorEventLoop):
     """An event loop that resolves host names without a thread pool.
 
-    Python waits for a pool's threads at exit. That wait never ends under gevent, or in a child process that uWSGI has
-    forked.
+    asyncio normally resolves them in a thread pool, and Python waits for a pool's threads at exit. That wait never ends
+    under gevent, or in a child process that uWSGI has forked.
     """
 
     async def getaddrinfo(self, host: Any, port: Any, **hints: Any) -> Any:
@@ -100,7 +100,8 @@ class _Call(Generic[T]):
             if (error := task.exception()) is None:
                 self._value = task.result()
         except asyncio.CancelledError:
-            # Retrieving the cancellation from the task, instead of only testing for it, breaks a reference cycle.
+            # `task.exception()` raises this error if the task was cancelled, and the task then drops its reference to
+            # the error. Testing `task.cancelled()` instead would leave the task and the error in a reference cycle.
             error = Uncertain(INTERRUPTED_MESSAGE)
         self._error = error
         self._on_done()
@@ -110,13 +111,14 @@ class LoopThread:
     """Runs coroutines for other threads, and opens a connector on first use.
 
     Attributes:
-        before_close: coroutine functions that are awaited at closing, before the running calls are cancelled. Each
-            must end quickly, and must not raise.
+        before_close: coroutine functions that are awaited when the thread closes, before the running calls are
+            cancelled. Each must end quickly, and must not raise.
     """
 
     def __init__(self, connect: Callable[[], Coroutine[Any, Any, Connector]]) -> None:
-        # redis-py's modules import each other. If the new thread and the application's cache imported them at the
-        # same time, either could fail with a deadlock.
+        # Import redis-py before the new thread starts. Its modules import each other, so if that thread and another one
+        # imported it at the same time, either import could fail with a deadlock. The application's cache, for example,
+        # may import redis-py in another thread.
         import redis  # noqa: F401
 
         self.pid: int = os.getpid()
@@ -129,7 +131,7 @@ class LoopThread:
         self._closing = False
         self._callbacks: deque[Callable[[], object]] = deque()
         self._close_requested = asyncio.Event()
-        # This becomes None once the thread has ended.
+        # This holds a signal for each caller that is waiting in `close`. It becomes None once the thread has ended.
         self._close_waiters: list[greenlets.Signal] | None = []
         self._loop: asyncio.AbstractEventLoop
         # gevent ties a socket to the thread that created it, so the loop is created in its own thread.
@@ -147,7 +149,8 @@ class LoopThread:
         if self._connecting is None or self._connecting.done():
             # The connector outlives this call, so it must not hold the caller's context, such as a web request.
             self._connecting = asyncio.create_task(self._open(), context=Context())
-            # Retrieve the error, in case no caller is left to do so.
+            # Retrieve the task's error, because every caller may have stopped waiting by then, and asyncio logs an
+            # error that nobody has retrieved.
             self._connecting.add_done_callback(lambda task: task.cancelled() or task.exception())
         return await asyncio.shield(self._connecting)
 
@@ -158,7 +161,10 @@ class LoopThread:
 
     @property
     def direct(self) -> DirectConnector | None:
-        """The connector for enqueueing in the calling thread, if one is open and that thread may block on a socket."""
+        """The connector for enqueueing in the calling thread, or ``None`` if no connector is open yet.
+
+        It is also ``None`` where the caller must not block on a socket: under gevent, and in the loop's own thread.
+        """
         return None if greenlets.is_patched() or self._is_own_thread() else self._direct
 
     def run(self, work: Coroutine[Any, Any, T]) -> T:
@@ -226,8 +232,9 @@ class LoopThread:
         """Schedule a callback and return true. Once closing has begun, schedule nothing and return false."""
         with self._lock:
             if not self._closing:
-                # The loop is woken through a separate socket, because its own `call_soon_threadsafe` would swallow a
-                # TimeoutError that a signal handler raises during the call.
+                # Wake the loop through a separate socket instead of `call_soon_threadsafe`. That method ignores any
+                # OSError while it wakes the loop, so it would swallow a TimeoutError that a signal handler raised at
+                # that moment.
                 self._callbacks.append(callback)
                 # If the socket's buffer is full, the loop has unread bytes and will wake up anyway.
                 with contextlib.suppress(BlockingIOError):
@@ -297,7 +304,7 @@ _inherited_threads: list[LoopThread] = []
 
 @after_fork
 def _forget_threads() -> None:
-    # The parent's threads do not exist in the child. Their objects are kept alive all the same, because freeing them
-    # would close sockets that the parent shares.
+    # The parent's threads do not exist in a forked child. Keep their `LoopThread` objects alive all the same, because
+    # freeing them would close sockets that the child shares with the parent.
     _inherited_threads.extend(_running_threads)
     _running_threads.clear()

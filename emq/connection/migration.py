@@ -1,4 +1,4 @@
-"""Lets callers that must stay responsive shorten the wait for a migrating slot."""
+"""Lets callers that must stay responsive shorten their wait while a hash slot migrates between cluster nodes."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ longest_wait_s: ContextVar[float] = ContextVar("longest_wait_s", default=math.in
 
 @contextlib.contextmanager
 def migration_wait(seconds: float) -> Iterator[None]:
-    """Cap ``migration_timeout`` for the calls in this block, and in the tasks that it starts."""
+    """Cap the URL's ``migration_timeout`` at ``seconds``, for calls in this block and in tasks that it starts."""
     token = longest_wait_s.set(seconds)
     try:
         yield

@@ -1,4 +1,4 @@
-"""Chooses between a Lua script and its native equivalent (its twin) in the server module."""
+"""Chooses between a Lua script and its twin, the equivalent native command of emq's optional server module."""
 
 from __future__ import annotations
 
@@ -24,7 +24,8 @@ Executor: TypeAlias = Literal["native", "scripts"]
 _PROBE_COMMAND = pack(("COMMAND", "INFO", *NATIVE_COMMANDS.values()))
 _SCAN_COUNT = 1_000
 _PROBE_TIMEOUT_S = 1.0
-# If a primary did not respond to a probe, the next probe waits this long.
+# A probe asks every primary whether it has the native commands. If a primary does not respond, the next probe is
+# delayed by this long.
 _PROBE_RETRY_DELAY_S = 5.0
 
 _MISSING_MESSAGE = (
@@ -38,8 +39,8 @@ log: logging.Logger = logging.getLogger("emq.native")
 class NativeSupport:
     """Tracks whether one connector can use native commands.
 
-    With ``auto``, every primary is checked on first use, and again after a lost connection, because another server
-    may have taken over the address.
+    With ``wire="auto"``, every primary is checked on first use. The check is repeated after a lost connection, because
+    another server may have taken over the address.
 
     Args:
         topology: finds the primaries.
@@ -47,7 +48,7 @@ class NativeSupport:
 
     Attributes:
         wire: the requested mode.
-        last: how leases were last extended.
+        last: whether the latest lease extension used native commands or scripts.
     """
 
     def __init__(self, topology: Topology, wire: Wire) -> None:
@@ -117,7 +118,10 @@ class NativeSupport:
 async def resend_missing_calls(
     replies: list[Reply], indexes: Sequence[int], send: Callable[[], Awaitable[list[Reply]]]
 ) -> None:
-    """Call ``send`` and store its replies in ``replies`` at ``indexes``, the positions where no native command ran.
+    """Resend those calls in a batch that failed because the native command was missing.
+
+    ``indexes`` are the positions of those calls, and ``send`` resends them. Their new replies replace the entries of
+    ``replies`` at those positions.
 
     Raises:
         NotSent: no call in the batch ran.

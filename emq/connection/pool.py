@@ -1,6 +1,6 @@
 """Lends a connector's connections to its requests.
 
-Concurrent requests share one connection, on which each is sent without waiting for the replies to the others.
+Concurrent requests share one connection. Each request is sent without waiting for the replies to earlier ones.
 """
 
 from __future__ import annotations
@@ -18,7 +18,9 @@ CLOSED_MESSAGE = "this connector is closed; open another with emq.connect"
 
 
 class Loan:
-    """A connection to ``server``, from the time that the first request asks for it until the last gives it back.
+    """The use of one connection to ``server`` by one or more requests.
+
+    A loan begins when the first request asks for the connection, and ends when the last request gives it back.
 
     Attributes:
         wire: the connection, once it is open.
@@ -41,8 +43,9 @@ class Loan:
 class Pool:
     """Keeps the number of connections in use within a limit, across all servers.
 
-    A request takes another connection only if it cannot share, or if the shared one is congested; see `Wire.has_room`.
-    At the limit, such requests wait in order.
+    Requests to a server normally share one connection. A request takes an additional connection only if it is not
+    allowed to share, or if the shared one is congested; see `Wire.has_room`. Once the limit is reached, requests that
+    need an additional connection wait for one in order of arrival.
 
     Attributes:
         waiting: how many loans are waiting for a connection because the limit has been reached.
@@ -96,7 +99,10 @@ class Pool:
                 self._permits.release()
 
     async def reserve(self) -> bool:
-        """Count a connection that is used outside the pool, until `release`. Return false if the limit is reached."""
+        """Count a connection that is used outside the pool against the limit, until `release` is called.
+
+        If the limit has already been reached, count nothing and return false.
+        """
         return not self._permits.locked() and await self._permits.acquire()
 
     def release(self) -> None:

@@ -17,8 +17,8 @@ class Parser(DefaultParser):  # type: ignore[misc,valid-type]  # redis-py choose
     @classmethod
     def parse_error(cls, response: str) -> Exception:
         """Return redis-py's exception for an error reply, with the reply as its ``reply`` attribute."""
-        # Cut off the command's arguments. A server repeats them if it does not know the command, and those of HELLO
-        # include the password.
+        # Remove the command's arguments from the message. A server quotes them if it does not know the command, and the
+        # arguments of HELLO include the password.
         response = response.partition(", with args beginning with")[0]
         error: Exception = super().parse_error(response)
         vars(error)["reply"] = response
@@ -29,7 +29,8 @@ class Parser(DefaultParser):  # type: ignore[misc,valid-type]  # redis-py choose
 def connection_options() -> dict[str, Any]:
     """Return the options that disable retries, ``CLIENT SETINFO`` and maintenance notifications."""
     init_parameters = inspect.signature(AbstractConnection.__init__).parameters
-    # Each queue method decides whether it is safe to resend; redis-py would resend everything.
+    # Disable retries, because redis-py would resend any command. In emq, each queue method decides whether its command
+    # is safe to resend.
     options: dict[str, Any] = {"retry": Retry(NoBackoff(), 0), "parser_class": Parser}
     if "driver_info" in init_parameters:
         from redis.driver_info import DriverInfo

@@ -27,7 +27,8 @@ _pack_command: Callable[[tuple[Word, ...]], bytes] = cast(Any, hiredis.pack_comm
 
 _TEXT = frozenset({str, bytes})
 
-# The fakeredis server puts ERR in front of a script's errors. ERR is removed if one of these prefixes follows it.
+# The fakeredis server puts ERR in front of a script's own error code. `ServerError.read` removes that ERR if one of
+# these prefixes follows it.
 _SCRIPT_ERROR_PREFIXES = ("EMQ", "WRONGTYPE ")
 
 # ACL errors inside a script lack the NOPERM code. Redis 7 uses the first prefix, and other servers use the second.
@@ -39,7 +40,7 @@ INCOMPLETE = object()
 
 @dataclass(frozen=True, slots=True)
 class ServerError:
-    """An error reply. It is returned rather than raised, so that one item's error does not hide other replies.
+    """An error reply. It is returned rather than raised, so that it does not hide the other replies of a batch.
 
     Attributes:
         code: its first word, such as ``WRONGTYPE``.
@@ -51,7 +52,7 @@ class ServerError:
 
     @classmethod
     def read(cls, text: str) -> ServerError:
-        """Parse an error reply, and add the cure if the server lacks something that emq needs."""
+        """Parse an error reply. If it shows that the server lacks something that emq needs, add advice on the fix."""
         code, _, message = text.partition(" ")
         if code == "ERR" and message.startswith(_SCRIPT_ERROR_PREFIXES) and not message.startswith("EMQ."):
             code, _, message = message.partition(" ")
@@ -94,7 +95,10 @@ def _as_text(words: Iterable[Word]) -> list[Word]:
 def pack_items(
     command: Sequence[str], keys: Sequence[str], leading_args: Sequence[Any], columns: Sequence[Column] = ()
 ) -> bytes:
-    """Encode one call with many items. The arguments are the first value of each column, then the second, and so on.
+    """Encode one call that carries many items, such as a batch of jobs.
+
+    Each column holds one value for each item. The items' arguments are sent item by item: the first value of every
+    column, then the second value of every column, and so on.
 
     For large batches this takes half the time of :func:`pack`, because it only needs each word's length.
 

@@ -53,8 +53,8 @@ class Server:
         address: the server address to show in messages.
 
     Attributes:
-        lost: the number of broken or discarded connections. When it changes, the address may lead to another server
-            than before, for example after a failover.
+        lost: a counter that grows whenever connections are found to be broken or are retired. A change means that the
+            address may lead to a different server than before, for example after a failover.
     """
 
     def __init__(self, pool: ConnectionPool, address: str, endpoint: Endpoint) -> None:
@@ -74,7 +74,8 @@ class Server:
     async def take(self) -> Wire:
         """Return an open, version-checked connection for exclusive use.
 
-        If the server allows no more clients, wait up to ``socket_timeout`` for one of this pool's connections.
+        If the server allows no more clients, wait up to ``socket_timeout`` for one of this pool's existing connections
+        to become idle.
 
         Raises:
             Unreachable: none could be opened; nothing was sent.
@@ -151,7 +152,7 @@ class Server:
         try:
             return wire.detach()
         except OSError:
-            # The process has no file descriptor left for the copy of the socket.
+            # `detach` duplicates the socket, and the process has no file descriptor left for the duplicate.
             return None
         finally:
             await self._drop(wire.connection)
@@ -204,14 +205,15 @@ class Server:
         reason = str(error).rstrip(".")
         tls_error = next((cause for cause in _causes(error) if isinstance(cause, ssl.SSLError)), None)
         if isinstance(error, MasterNotFoundError):
-            # redis-py's own message is unreadable, and its exception has no cause, so take any TLS error from the
-            # verifier.
+            # Replace redis-py's message, which is hard to read. This exception has no cause attached, so if a TLS
+            # handshake with a sentinel failed, only the verifier has that error.
             tls_error = self._verifier.failure
             reason = "no reachable sentinel knows a master of that name" + (
                 f" ({tls_error})" if tls_error else ""
             )
         advice = "Check that it is running and that the address is correct"
-        # A full server cannot send its error message before the TLS handshake, so it just closes the connection.
+        # A reset may mean that the server has reached its limit of clients. With TLS, it cannot say so, because it
+        # refuses the client before the TLS handshake, so it just closes the connection.
         if _was_reset(error):
             advice = "It closed the connection, so it may have reached its limit of clients, or may require "
             if isinstance(connection, SSLConnection):
@@ -251,7 +253,7 @@ def _was_reset(error: BaseException) -> bool:
 
 
 def _causes(error: BaseException) -> Iterator[BaseException]:
-    # The whole chain is searched, because redis-py wraps the errors of a Unix socket's handshake in its own
+    # Yield the whole chain of exceptions, because redis-py wraps the errors of a Unix socket's handshake in its own
     # ConnectionError.
     cause: BaseException | None = error
     while cause is not None:
@@ -274,7 +276,7 @@ def standalone_server(endpoint: Endpoint) -> Server:
 
 
 def server_at_address(endpoint: Endpoint, host: str, port: int) -> Server:
-    """Return the cluster node at an address, using the credentials of ``endpoint``."""
+    """Return the connection pool for the server at ``host`` and ``port``, with the settings of ``endpoint``."""
     connection_class = SSLConnection if endpoint.tls else Connection
     pool: ConnectionPool = ConnectionPool(
         connection_class=connection_class, host=host, port=port, **_settings(endpoint)
@@ -297,7 +299,8 @@ class SentinelServer(Server):
             endpoint.service, self._sentinels, ssl=endpoint.tls, **_settings(endpoint)
         )
         super().__init__(pool, endpoint.display_url, endpoint)
-        # The parser is set on each pool afterwards, because redis-py's client class takes no `parser_class` argument.
+        # `Sentinel` creates a redis-py client for each sentinel, and the client class takes no `parser_class` argument.
+        # emq's parser is therefore set on each client's pool afterwards.
         for sentinel in self._sentinels.sentinels:
             sentinel.connection_pool.connection_kwargs["parser_class"] = Parser
             self._verifier.install(sentinel.connection_pool)

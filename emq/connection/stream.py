@@ -20,8 +20,8 @@ class Stream:
 
     def send(self, data: bytes) -> None:
         """Send all of ``data``."""
-        # Writing directly avoids the poll with which `sendall` begins. The write cannot fail for lack of room,
-        # because an idle connection's buffer accepts at least part of the data.
+        # Try `os.write` first, because `sendall` spends a system call on polling the socket before it writes. The write
+        # cannot fail for lack of room, because an idle connection's buffer accepts at least part of the data.
         if (sent := os.write(self.socket.fileno(), data)) < len(data):
             self.socket.sendall(data[sent:])
 

@@ -1,4 +1,7 @@
-"""A pub/sub subscription that buffers a bounded number of messages and reports when some may have been missed."""
+"""A pub/sub subscription that buffers a bounded number of messages, and reports when its connection has broken.
+
+If the buffer is full, the oldest message is dropped without notice.
+"""
 
 from __future__ import annotations
 
@@ -34,8 +37,9 @@ class Subscription(asyncio.Protocol):
         server: the pool that the connection belongs to.
         wire: an open, idle connection.
         ping_interval_s: seconds between pings. After two intervals without data, the connection counts as broken.
-        slot_has_moved: on a cluster, returns whether the channel's slot has left ``server``. That ends the
-            subscription, because workers publish only while the slot's owner has a subscriber.
+        slot_has_moved: on a cluster, returns whether the channel's slot has moved from ``server`` to another node. A
+            move ends the subscription. Workers publish only while the node that owns the slot has a subscriber, so a
+            subscriber on the old node would miss their events.
     """
 
     def __init__(

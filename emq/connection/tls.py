@@ -1,8 +1,8 @@
 """Configures and verifies TLS connections.
 
 emq builds the SSL context itself, because the defaults of redis-py and of Python differ between their versions. Each
-process also caches its contexts. redis-py would load the trust store again for each connection, which blocks the
-event loop.
+process also caches its contexts. Without that, redis-py would load the trust store again for each connection, which
+blocks the event loop.
 """
 
 from __future__ import annotations
@@ -36,8 +36,8 @@ class Verifier:
     host name that clients use.
 
     Attributes:
-        failure: the error of the last failed handshake, until another succeeds. It is kept here because redis-py does
-            not reveal it for a connection to a sentinel.
+        failure: the error of the last failed handshake. A successful handshake resets it to ``None``. The error is kept
+            here because redis-py does not pass it on when a connection to a sentinel fails.
     """
 
     def __init__(self, endpoint: Endpoint) -> None:
@@ -56,7 +56,10 @@ class Verifier:
             pool.connection_kwargs["verifier"] = self
 
     def get(self) -> ssl.SSLContext:
-        """Return the context. redis-py calls this whenever it connects, as it would on its ``RedisSSLContext``."""
+        """Return the SSL context.
+
+        The verifier takes the place of redis-py's ``RedisSSLContext``, so redis-py calls this whenever it connects.
+        """
         return load_context(self._endpoint)
 
     async def connect(self, host: str, connect_expecting: Callable[[str], Awaitable[None]]) -> None:
@@ -127,10 +130,10 @@ def _load(
     # "optional" is treated as "required", because on the client side both verify the server's certificate.
     context.check_hostname = ssl_check_hostname and ssl_cert_reqs != "none"
     context.verify_mode = ssl.CERT_NONE if ssl_cert_reqs == "none" else ssl.CERT_REQUIRED
-    # Python 3.13 turns on both of these flags, so they are set explicitly to make all versions behave alike. The
-    # first is turned off, because it refuses valid chains that lack extensions such as the Authority Key Identifier,
-    # as some providers' chains do. The second is turned on, because it allows trusting a certificate that is not a
-    # root.
+    # Python 3.13 turns on the two flags below by default and earlier versions do not, so both are set explicitly.
+    # VERIFY_X509_STRICT is turned off, because it refuses valid chains that lack extensions such as the Authority Key
+    # Identifier, as some providers' chains do. VERIFY_X509_PARTIAL_CHAIN is turned on, because it allows trusting a
+    # certificate that is not a root.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     if ssl_ca_certs:
@@ -166,7 +169,7 @@ def _is_name_mismatch(error: ssl.SSLError) -> bool:
 
 
 def tls_advice(error: ssl.SSLError) -> str:
-    """Return advice on how to fix a failed handshake, including any protection that the fix gives up."""
+    """Return advice on how to fix a failed handshake. If a fix weakens security, the advice says how."""
     if not isinstance(error, ssl.SSLCertVerificationError):
         return (
             "Check that this port serves TLS. "

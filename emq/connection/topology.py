@@ -44,9 +44,10 @@ class Single:
         return [self._server]
 
     async def refresh(self) -> None:
-        """Retire all connections, so that the next request opens a new one.
+        """Stop using the current connections, so that the next request opens a new one.
 
-        Behind Sentinel, a proxy or DNS, the new connection reaches the current primary.
+        After a failover, the new connection reaches the new primary, provided that Sentinel, a proxy or a DNS name
+        directs clients to it.
         """
         await self._server.retire_connections()
 
@@ -101,7 +102,7 @@ class Cluster:
         self._moved_slots[slot] = server
 
     async def primaries(self) -> list[Server]:
-        """Return the slot owners in slot order, followed by the targets of redirections.
+        """Return the primaries of the slot map in slot order, then any others that MOVED replies have named since.
 
         Raises:
             Unreachable: no node returned the slot map.
@@ -111,7 +112,7 @@ class Cluster:
         return list(dict.fromkeys([*(owner.server for owner in self._owners), *self._moved_slots.values()]))
 
     async def refresh(self) -> None:
-        """Ask the known nodes and the seeds, in turn, for the slot map.
+        """Ask the known nodes and the hosts in the URL for the slot map, one at a time, until one returns it.
 
         Raises:
             Unreachable: none of them answered.
@@ -175,7 +176,8 @@ async def discover(endpoint: Endpoint) -> Topology:
         VersionMismatch: the server's queues use another protocol version.
     """
     if endpoint.tls:
-        # Load the certificate files first, so that an unusable file is not reported as the failure of one server.
+        # Load the certificate files before connecting. Otherwise an unusable file would be reported as a failure to
+        # reach one particular server.
         load_context(endpoint)
     topology: Topology
     if endpoint.kind is Kind.CLUSTER:
@@ -198,7 +200,8 @@ async def discover(endpoint: Endpoint) -> Topology:
 async def _check_cluster_version(topology: Topology, endpoint: Endpoint) -> None:
     """Check a cluster's version key, following redirections.
 
-    While the key's slot is being migrated, the slot's owner may no longer have the key.
+    Each new connection checks the key too, but skips the check if it is redirected. While the key's slot is being
+    migrated, even the slot's owner may redirect, because the key may already have moved.
     """
     version_slot, timeout_s = slot(VERSION_KEY), endpoint.socket_timeout_s
     try:

@@ -52,11 +52,13 @@ class Endpoint:
 
     Attributes:
         display_url: the URL without credentials, for messages.
-        hosts: (host, port) of the server, of cluster seeds or of the sentinels; empty for a unix socket.
+        hosts: the (host, port) pairs in the URL, which name the server, the cluster nodes to contact first, or the
+            sentinels. This is empty for a unix socket.
         options: keyword arguments for redis-py's connection.
         sentinel: keyword arguments for the connections to the sentinels.
         migration_timeout_s: seconds that a call waits for a slot migration to finish.
-        credential_provider: the ``MODULE:NAME`` of a redis-py provider, which is imported only to connect.
+        credential_provider: the ``MODULE:NAME`` of a redis-py credential provider. It is not imported until a
+            connection is opened.
     """
 
     kind: Kind
@@ -177,13 +179,13 @@ def parse_url(url: str) -> Endpoint:
         options["username"] = unquote(user)
     if colon and password:
         options["password"] = unquote(password)
-    # As in redis-py, a URL without a host means localhost. If such a URL has credentials, the host is more likely
-    # missing because a variable was not set, so it is refused later.
+    # As in redis-py, a URL without a host means localhost. This does not apply to a URL with credentials, whose host is
+    # more likely to be missing by mistake, through an unset variable. `_parse_host` refuses such a URL.
     if kind is Kind.TCP and not credentials and not authority.partition(":")[0]:
         authority = f"localhost{authority}"
     display_url = f"{scheme.lower()}://{authority}{parts.path}"
     if options.get("db") or ("db" in options and kind is not Kind.UNIX and parts.path.strip("/")):
-        # The option is shown because it overrides any database number in the path.
+        # Include the db option in the displayed URL, because it overrides any database number in the path.
         display_url += f"?db={options['db']}"
     if kind is Kind.UNIX:
         return _unix_endpoint(display_url, parts.path, authority, options)
@@ -196,7 +198,8 @@ def _read_options(query: str) -> dict[str, Any]:
     options: dict[str, Any] = {}
     for name, text in parse_qsl(query, keep_blank_values=True):
         if name not in _OPTIONS:
-            # Keep the name out of the message: a stray ? in a password makes the rest look like an option.
+            # Keep the option's name out of the message, because it may be part of a password. If a password contains an
+            # unescaped ?, the rest of it is parsed as an option.
             raise MalformedUrl(f"the URL has an unknown option; the valid ones are {', '.join(_OPTIONS)}")
         parse, expected_format = _OPTIONS[name]
         try:

@@ -1,7 +1,8 @@
 """Runs request-reply exchanges on a connection, tracking the bytes sent and the replies received.
 
-redis-py opens the connection (TCP, TLS, unix, AUTH, HELLO, SELECT). Its transport then feeds a :class:`Wire`, which
-lets emq distinguish "not sent" from "uncertain" when the connection breaks.
+redis-py opens the connection (TCP, TLS, unix, AUTH, HELLO, SELECT). A :class:`Wire` then takes over the connection's
+asyncio transport, and does all the reading and writing itself. When the connection breaks, emq can therefore tell a
+command that was not sent from one whose outcome is uncertain.
 """
 
 from __future__ import annotations
@@ -50,9 +51,10 @@ class _Exchange:
     """The commands of one request, and the replies to them so far.
 
     Attributes:
+        parts: the encoded commands, as a series of byte strings. Each part holds one or more commands.
         next_part: a part that has been encoded, but not yet written.
         expected: how many replies the parts that have been written so far will produce.
-        ends_at: the position in the connection's outgoing bytes at which those parts end.
+        ends_at: how many bytes the connection will have written in total once it has written all of those parts.
     """
 
     __slots__ = (
@@ -84,7 +86,7 @@ class Wire(asyncio.Protocol):
 
     Attributes:
         is_retired: once this is set, the wire accepts no new exchanges, and closes when the last one ends. Cancelling
-            an exchange sets it, because the caller may have given up on a connection that is dead.
+            an exchange sets it, because the caller may have cancelled after waiting in vain on a dead connection.
     """
 
     def __init__(self, connection: AbstractConnection) -> None:
@@ -101,7 +103,7 @@ class Wire(asyncio.Protocol):
         # These exchanges have reached their limit of unanswered commands, and must receive a reply before they write
         # more.
         self._held_back: list[_Exchange] = []
-        # This has one entry for each outstanding reply, in order: the exchange that will receive it.
+        # For each reply that has yet to arrive, in order, this holds the exchange that will receive it.
         self._recipients: deque[_Exchange] = deque()
         self._timer: asyncio.TimerHandle | None = None
         self._last_activity_at = 0.0
@@ -125,7 +127,7 @@ class Wire(asyncio.Protocol):
 
     @property
     def has_room(self) -> bool:
-        """Whether another exchange could start at once: the connection is responsive, and no upload is in progress."""
+        """Whether another exchange could start at once: the connection is responsive, and its write buffer has room."""
         if self._is_lost or self.is_retired or self._write_paused or self._transport.is_closing():
             return False
         return not self._exchanges or self._loop.time() - self._last_activity_at < STALLED_AFTER_S
@@ -135,8 +137,8 @@ class Wire(asyncio.Protocol):
     ) -> list[Reply]:
         """Write ``parts`` and read ``reply_count`` replies. Fail if no data moves for ``timeout`` seconds.
 
-        Each part is fetched after the previous one is written, so later commands are encoded while the server runs
-        the first.
+        Each part is taken from ``parts`` only after the previous one is written. If ``parts`` is lazy, later commands
+        are therefore encoded while the server is already running the earlier ones.
 
         Args:
             max_unanswered: the maximum number of parts awaiting a reply. If it is set, each part must be one command,
@@ -154,9 +156,10 @@ class Wire(asyncio.Protocol):
             return exchange.replies
         except asyncio.CancelledError:
             self.is_retired = True
-            # Drop the commands that have not been written, if possible. An exchange without a limit reserves all its
-            # replies at its first write, so from then on it must write everything. Otherwise it would receive the
-            # replies of later exchanges.
+            # Drop the commands that have not been written, if possible. That is not possible once an exchange without
+            # `max_unanswered` has begun to write, because its first write adds an entry to `_recipients` for every one
+            # of its commands. If it then left some commands out, their entries would take the replies of later
+            # exchanges.
             if max_unanswered or not exchange.expected:
                 exchange.parts, exchange.next_part = iter(()), None
             raise
@@ -189,8 +192,8 @@ class Wire(asyncio.Protocol):
         """Write the exchanges that started during one iteration of the event loop, merging them into few writes."""
         self._is_write_scheduled, accepted_before = False, self._bytes_accepted()
         self._write(_MERGED_BYTES)
-        # The kernel accepts a small write even if the server is frozen. These bytes must therefore not count as
-        # progress, which would reset the timeout.
+        # The kernel accepts a small write even if the server is frozen, so these bytes must not reset the timeout.
+        # Adding them to `_bytes_sent` here keeps `_check_timeout` from counting them as progress.
         self._bytes_sent += self._bytes_accepted() - accepted_before
 
     def detach(self) -> Stream:
@@ -266,7 +269,10 @@ class Wire(asyncio.Protocol):
         self._fail(f"the connection was lost ({exc or 'closed'})")
 
     def _write(self, merged_bytes: int = 0) -> None:
-        """Write what the transport accepts. Parts are merged into one write until it has ``merged_bytes``."""
+        """Write the waiting parts, until none are left or the transport's buffer is full.
+
+        Small parts are merged into a single write, until that write holds at least ``merged_bytes`` bytes.
+        """
         written_before = self._bytes_written
         while not self._write_paused and not self._is_lost:
             if not self._unwritten_bytes:
@@ -275,8 +281,9 @@ class Wire(asyncio.Protocol):
                 while len(part) < merged_bytes and (more := self._take_part()):
                     part += more
                 self._unwritten_bytes = memoryview(part)
-            # Check the socket between writes. A failed transport never asks to pause, and logs a warning for each
-            # further write. With TLS, `is_closing` may not show the failure.
+            # Check between writes whether the connection has died. A failed transport never calls `pause_writing`, so
+            # this loop would keep writing, and asyncio would log a warning for each write. `dead` polls the socket,
+            # because with TLS, the transport's `is_closing` may not show the failure.
             if self._bytes_written > written_before and self.dead:
                 return
             chunk = self._unwritten_bytes[:_MAX_WRITE_BYTES]
@@ -295,8 +302,9 @@ class Wire(asyncio.Protocol):
                 exchange.next_part = part
                 self._held_back.append(self._writers.popleft())
             else:
-                # An exchange without a limit stays first in line until it has written everything. Its replies are
-                # therefore adjacent, and can all be reserved at once.
+                # An exchange without a limit stays at the front of `_writers` until it has written everything. No other
+                # exchange's replies can therefore come between its own, so it is recorded as the recipient of all of
+                # them at its first write.
                 count = 1 if limit else exchange.reply_count - exchange.expected
                 self._recipients += [exchange] * count
                 exchange.expected += count

@@ -15,8 +15,9 @@ from types import FrameType
 def reraise_if_interrupt(error: BaseException) -> None:
     """Raise ``error`` again if a signal handler raised it. Call this before treating the error as a failure."""
     frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
-    # Look for a signal handler in the traceback. Usually it is still installed, and is recognized by its code. A
-    # handler that has already uninstalled itself is recognized by its arguments instead.
+    # Look for a signal handler in the traceback. Usually the handler is still installed, so its code object is among
+    # those of the installed handlers. A handler that has already uninstalled itself is recognized by its arguments
+    # instead; see `_has_received`.
     handlers = {getattr(signal.getsignal(number), "__code__", None) for number in signal.valid_signals()}
     if any(frame.f_code in handlers or _has_received(frame, caller) for caller, frame in pairwise(frames)):
         raise error
