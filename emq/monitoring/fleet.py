@@ -1,4 +1,4 @@
-"""Reads workers, tasks and running jobs in the order in which the commands and the console list them."""
+"""Reads a queue's workers, tasks and running jobs, and sorts them for the command line and the web console."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _PARENT_CHECKS = 200
 
 
 async def ranked_workers(queues: Iterable[Queue]) -> list[WorkerRow]:
-    """Return the workers of these queues, lost and stuck ones first."""
+    """Return the workers of these queues. Those that are stuck or have stopped reporting come first."""
     return sorted(await read_workers(*queues), key=lambda worker: worker_state(worker) == "alive")
 
 
@@ -29,7 +29,7 @@ async def ranked_tasks(queues: Iterable[Queue]) -> list[TaskRow]:
 
 
 def longest_running(workers: Iterable[WorkerRow]) -> list[tuple[RunningJob, WorkerRow]]:
-    """Return the jobs of the live workers, oldest first."""
+    """Return each job that a live worker is running, paired with that worker. The longest-running job comes first."""
     runs = [(job, worker) for worker in workers if worker.alive for job in worker.running]
     return sorted(runs, key=lambda run: run[0].started_ms)
 
@@ -48,7 +48,7 @@ class Start(NamedTuple):
 
 
 async def read_starts(queue: Queue) -> dict[str, Start]:
-    """Return the latest start of each job that a worker has reported as running, by job id.
+    """Return where and when each job last started, by job id, for the jobs that workers have reported as running.
 
     The result is empty if the server refuses to let this account read the workers' reports.
     """
@@ -78,10 +78,10 @@ async def removal_caveats(queue: Queue, jobs: TaskJobs) -> list[str]:
 
 
 async def describe_extra_run(queue: Queue, repeat: str, id: str) -> str:
-    """Return the message that confirms that an extra run of a repeat was enqueued.
+    """Return the message that tells an operator that the extra run of a repeat that they requested was enqueued.
 
-    Operators often start such a run because the scheduled one was missed, and the usual cause of that is that no
-    worker is running. The message therefore also says if the queue has no worker.
+    Operators often request such a run because a scheduled run was missed, and a run is usually missed because no worker
+    is running. If the queue has no worker, the message therefore says so.
     """
     message = f"Enqueued {text(repeat)} as {id}."
     # The job is already enqueued, so an error in this check is ignored. Reporting it would lead the operator to

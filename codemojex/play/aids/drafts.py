@@ -1,8 +1,10 @@
-"""Drafts, which a player composes with buttons, and pins, which keep a symbol at a position in every guess.
+"""Stores drafts and pins.
 
-A draft's ``version`` counts the guesses that have been submitted from it. Each button carries the version that it was
-made for, so a late or repeated tap on a draft that has since been submitted changes nothing. `draft_edits` applies
-the taps. Pins last until their game ends.
+A draft is a guess that a player is composing with buttons. Its ``version`` counts the guesses that have been submitted
+from it. Each button carries the version that it was made for, so a late or repeated tap on a draft that has since been
+submitted changes nothing. The module `draft_edits` applies the taps.
+
+A pin keeps a symbol at one position in every guess that the player makes, until the game ends.
 
 A hint reveals the symbol at one position, and that symbol fills the position in the player's drafts. Unlike a pin, a
 hint has no effect on a guess that the player types.
@@ -67,7 +69,10 @@ def load_pins(tx: Connection, game: GameView, player_id: int) -> Slots:
 
 
 def load_many_pins(tx: Connection, seats: Collection[tuple[GameView, int]]) -> dict[tuple[int, int], Slots]:
-    """Return the pins of each (game, player id), by game id and player id, in at most one statement."""
+    """Return the pins of several players, using at most one SQL statement.
+
+    Each seat is a pair of a game and the id of one of its players. The result is keyed by (game id, player id).
+    """
     given = [{"game": game.id, "player": player_id} for game, player_id in seats]
     rows = tx.execute(_select_pins(tx.dialect.name), {"seats": given}) if seats else ()
     symbols = {
@@ -88,7 +93,10 @@ def fixed_slots(tx: Connection, game: GameView, player_id: int) -> Slots:
 
 @cache
 def _select_pins(dialect: str) -> AnySelect:
-    """Build a query for each seat's pins, as text such as ``1:🍎 3:🍌``. A join might scan the table."""
+    """Build a query that returns the pins of each given player in a game, as text such as ``1:🍎 3:🍌``.
+
+    It uses a subquery for each pair of game and player, because with a join the database might scan all of `pins`.
+    """
     row = rows_from_json(dialect, "seats", game=RowId, player=TelegramId())
     seat = select(*row.values()).offset(0).subquery("seat")
     text = func.aggregate_strings(cast(pins.c.position, Text) + ":" + pins.c.symbol, " ")
@@ -119,7 +127,10 @@ def complete_draft(symbols: Sequence[str], slots: Slots) -> list[str] | None:
 
 
 def place_hint(tx: Connection, game: GameView, player_id: int, hint: Hint, earlier_slots: Slots) -> None:
-    """Remove the pins that a new hint contradicts, and keep the draft's other symbols in their positions.
+    """Update a player's pins and draft after the player has received a hint.
+
+    This removes the pins that contradict the hint. A draft stores only the symbols of the free positions, and the hint
+    changes which positions are free. The draft is therefore rewritten so that its other symbols stay where they were.
 
     Args:
         earlier_slots: what `fixed_slots` returned before the hint was given.
@@ -137,8 +148,9 @@ def place_hint(tx: Connection, game: GameView, player_id: int, hint: Hint, earli
 def around_slots(slots: Slots, symbols: Sequence[str]) -> tuple[str, ...]:
     """Convert a full row, with one symbol for each position, to the symbols that a draft stores.
 
-    The positions that ``slots`` fixes are left out. A symbol that ``slots`` fixes at another position becomes a gap,
-    so that all other symbols stay in their positions.
+    The positions that ``slots`` fixes are left out. If a free position holds a symbol that ``slots`` fixes elsewhere,
+    the guess would contain that symbol twice. The symbol is replaced with a gap instead of being dropped, so that all
+    other symbols stay in their positions.
     """
     return tuple(
         GAP if symbol in slots else symbol for symbol, slot in zip(symbols, slots, strict=True) if not slot

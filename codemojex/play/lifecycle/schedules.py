@@ -72,8 +72,8 @@ def schedule_next_rounds(tx: Connection, ended_games: Sequence[AnyRow], now: dat
     """Schedule the next round after these games, in the groups that want one.
 
     Args:
-        ended_games: games that have just ended, and in which someone played or for which a next game was requested.
-            Each row includes its room's ``kind`` and ``thread_id`` and its group's ``settings``.
+        ended_games: games that have just ended. The caller passes a game only if someone played in it, or if someone
+            requested a next game. Each row includes its room's ``kind`` and ``thread_id`` and its group's ``settings``.
 
     Returns:
         The ids of the games after which a round was scheduled.
@@ -104,11 +104,11 @@ def find_due_starts(tx: Connection, now: datetime) -> list[ScheduledStart]:
 
 
 def plan_daily(tx: Connection, room: Room, now: datetime, tz: str) -> bool:
-    """Schedule the daily post at the time that a group or topic has chosen, or cancel it if there is none.
+    """Schedule the daily post at the time that a group or topic has chosen. If it has chosen none, cancel the post.
 
     Args:
         now: the earliest time for the post.
-        tz: the DAILY_TZ time zone, in which the chosen time is interpreted.
+        tz: the time zone from the DAILY_TZ setting, in which the chosen time is interpreted.
 
     Returns:
         Whether today's post is already due, because the chosen time has passed today.
@@ -127,7 +127,8 @@ def turn_on_daily(
     tx: Connection, room: Room, is_due: bool, now: datetime, mint: Mint, rng: RandomSource, tz: str
 ) -> list[NoticeRef]:
     """Resume a room's daily posts if they were paused, and publish today's post at once if ``is_due`` is true."""
-    # Posts pause after several in a row get no response. Restart that count, with today's post as the first.
+    # A room's daily posts pause after several in a row get no response. `idle_posts` counts those posts, so setting it
+    # to 1 restarts the count, with today's post as the first.
     contests.activate(tx, room.id, now, tz, idle_posts=1)
     return posts.publish(tx, room, _placeholder_player(tx, now), now, mint, rng, tz) if is_due else []
 
@@ -138,7 +139,7 @@ def run_scheduled(
     """Carry out a scheduled start, unless another process already has, and return the resulting notices.
 
     Args:
-        tz: the DAILY_TZ time zone.
+        tz: the time zone from the DAILY_TZ setting, in which a group's chosen time for its post is interpreted.
     """
     params = {"room": start.room_id, "kind": start.kind, "due": start.due_at}
     if tx.execute(_CLAIM_SCHEDULE, params).one_or_none() is None:
@@ -147,8 +148,9 @@ def run_scheduled(
     if room is None or room.chat_id is None:
         return []
     if start.kind is ScheduleKind.DAILY:
-        # If the bot has been offline for days, this start belongs to an earlier day, whose post is skipped. Today's
-        # post is published instead, but only if its time has passed too.
+        # Schedule the next post, and find out whether today's is due. It normally is. But if the bot has been offline
+        # for days, `start` belongs to an earlier day, whose post is skipped. Today's post is then published instead,
+        # but only if today's chosen time has already passed.
         is_due = plan_daily(tx, room, now + timedelta.resolution, tz)
         if not (is_due and rooms.is_bot_in_group(tx, room.chat_id)):
             return []
@@ -163,7 +165,8 @@ def _open_next_round(
 ) -> list[NoticeRef]:
     """Open the next round of a group.
 
-    Its opener is a placeholder and not a real player, so any member may end the round before the first guess.
+    The game records a placeholder, and not a real player, as the person who started it. As a result, any member may end
+    the round before the first guess.
     """
     player = _placeholder_player(tx, now)
     requested_options = game_options.parse_options(games.next_game_options(tx, room))

@@ -6,8 +6,8 @@ Ordinary jobs keep running during a trial, so a healthy suspect completes withou
 
 A crash during such a trial does not use up one of the suspect's attempts, because another job may have caused it. A
 suspect that keeps crashing is eventually run alone, and only a crash during that run counts against it; see
-lua/shared/review.lua. Without that second step, a steady supply of jobs that crash workers would cause healthy jobs
-to be dead-lettered.
+lua/shared/review.lua. If every crash during a trial counted, a steady supply of jobs that crash workers could use up
+the attempts of a healthy suspect, which would then be dead-lettered.
 """
 
 from __future__ import annotations
@@ -47,7 +47,8 @@ class _Process:
 
     Attributes:
         job_counts: for each worker, a function that returns how many jobs it holds or has not settled.
-        trial: the handler call of the latest trial. The trial is in progress for as long as that call has jobs.
+        trial: the handler call of the latest trial. The trial is in progress until the dispatcher empties that call's
+            ``jobs``, which it does when the call ends or is released.
     """
 
     lock: threading.Lock = field(default_factory=threading.Lock)
@@ -65,7 +66,10 @@ _process = _Process()
 
 
 def in_progress() -> bool:
-    """Return whether a job in this process must run alone. No worker may start another job meanwhile."""
+    """Return whether a suspect is running alone in this process, or is waiting to do so.
+
+    While that is true, no worker in the process may start another job.
+    """
     return _process.is_alone and _process.has_trial
 
 
@@ -80,7 +84,7 @@ def begin_trial(call: Call, *, is_alone: bool) -> bool:
 
 
 def postponement() -> Postponed:
-    """Return the outcome of a suspect that must wait for the current trial."""
+    """Return the outcome that postpones a suspect, because another suspect's trial is in progress."""
     shortest_s, longest_s = SUSPECT_DELAY_S
     delay_s = min(max(shortest_s, (time.monotonic() - _process.began_at) / 4), longest_s)
     # A random delay spreads the suspects out, so that one is due soon after each trial ends.
@@ -101,7 +105,8 @@ class Isolator:
     """Prepares the trials of one worker's suspects.
 
     Args:
-        lease_ms: the lease duration, which is also the initial time that a suspect waits for running jobs to finish.
+        lease_ms: the lease duration. A suspect that must run alone initially waits at most this long for the other
+            jobs in the process to finish.
     """
 
     def __init__(self, jobs: QueueBase, completer: Completer, lease_ms: int) -> None:
@@ -110,7 +115,10 @@ class Isolator:
         self._lease_ms = self._max_wait_ms = lease_ms
 
     async def prepare(self, call: Call) -> Postponed | None:
-        """Wait until a trial can start, or until its job is released. Return an outcome if it must be postponed."""
+        """Wait until the trial of a suspect can start, or until the worker has released the suspect.
+
+        Return ``None`` in both cases. If the suspect must be postponed instead, return the outcome that postpones it.
+        """
         claim, is_alone = call.claim, _process.is_alone
         # Other suspects that were claimed together with this one have been postponed. Wait until they are back in the
         # queue, so that a crash during this trial does not expire their leases too.

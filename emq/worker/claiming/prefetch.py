@@ -11,29 +11,30 @@ from ...results import Claim
 from ..options import WorkerOptions
 
 PREFETCH_WINDOW_S = 0.02
-"""The worker prefetches as many jobs as it expects to start within this time."""
+"""The prefetch window. The worker prefetches as many jobs as it expects to start within this time."""
 
 ROUND_TRIPS_AHEAD = 5
 MAX_WINDOW_S = 0.1
-"""A claim takes longer with a distant server, so the prefetch window is extended by `ROUND_TRIPS_AHEAD` round trips,
-up to this limit.
+"""A claim takes longer with a distant server, so the prefetch window is extended by `ROUND_TRIPS_AHEAD` round trips.
+The extended window is at most `MAX_WINDOW_S`.
 """
 
 CLAIM_BATCH_SIZE = CLAIM_SLICE["lanes+pending"]
 MAX_PREFETCHED = 2 * CLAIM_BATCH_SIZE
-"""The default prefetch limit: two full claims of jobs, so that the worker can run one batch while it claims the
-next."""
+"""The default limit on the number of prefetched jobs. It is twice the size of a full claim, so that the worker can run
+the jobs of one claim while it makes the next.
+"""
 
 CLAIM_BYTES = 512 * KIB
 BATCH_CLAIM_BYTES = 8 * MIB
-"""The most payload bytes that one claim may return, which is also the limit for all prefetched jobs. A worker with a
-batch handler uses `BATCH_CLAIM_BYTES`, so that it can fill its batches. A job that exceeds the limit is claimed on
-its own.
+"""`CLAIM_BYTES` is the most payload bytes that one claim may return. It also limits the total size of the prefetched
+jobs. A worker with a batch handler uses `BATCH_CLAIM_BYTES` instead, so that it can fill its batches. A job that
+exceeds the limit is claimed on its own.
 """
 
 
 class Prefetch:
-    """Estimates how many calls may wait for a slot, from recent calls and claims.
+    """Decides for how many handler calls to prefetch jobs, based on recent call durations and payload sizes.
 
     Attributes:
         claim_bytes: the payload limit for a claim.
@@ -49,20 +50,27 @@ class Prefetch:
         self.claim_bytes: int = CLAIM_BYTES if jobs_per_call == 1 else BATCH_CLAIM_BYTES
 
     def calls(self, slots: int) -> int:
-        """Return how many calls to prefetch: as many as ``slots`` slots finish in one window, up to the limit."""
+        """Return for how many handler calls the worker should prefetch jobs.
+
+        That is the number of calls that ``slots`` slots can finish within the prefetch window. It is capped by the
+        limits on the number of prefetched jobs and on their total size.
+        """
         if self._call_duration_s > self._window_s:
             return 0
         return min(int(slots * self._window_s / max(self._call_duration_s, 1e-6)), self._limit)
 
     def record_call(self, duration_s: float) -> None:
-        """Update the estimated duration. It rises immediately after one slow call, but falls only gradually."""
+        """Update the estimated duration of a handler call. One slow call raises it at once, but it falls gradually."""
         estimate_s = self._call_duration_s
         self._call_duration_s = (
             0.8 * estimate_s + 0.2 * duration_s if duration_s < estimate_s < math.inf else duration_s
         )
 
     def record_wait(self, waited_s: float) -> None:
-        """Stop prefetching until handlers are fast again, because jobs waited too long for a slot."""
+        """Record that prefetched jobs waited too long for a slot.
+
+        This raises the estimated duration of a call, which stops prefetching until fast calls have lowered it again.
+        """
         self._call_duration_s = max(self._call_duration_s, waited_s)
 
     def record_round_trip(self, claim_s: float) -> None:

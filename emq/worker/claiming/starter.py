@@ -1,7 +1,7 @@
 """Marks jobs as started on the server, just before their handler is called.
 
-If a lease expires before the mark, the job is known not to have run. A job with a single attempt can then be claimed
-again instead of being dead-lettered.
+If a job's lease expires and the job has not been marked, it is known not to have run. A job with a single attempt can
+then be claimed again instead of being dead-lettered.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from ..retries import Retries
 
 
 class Starter:
-    """Sends the marks of all calls that are about to start in one request."""
+    """Marks jobs as started. The jobs of all the handler calls that are about to start share one request."""
 
     def __init__(self, jobs: QueueBase, retries: Retries) -> None:
         self._jobs = jobs
@@ -26,8 +26,9 @@ class Starter:
     async def mark(self, jobs: Sequence[HeldJob]) -> bool:
         """Mark jobs as started, and return whether they may run.
 
-        If they may not, the caller must release them. The server may have stored the mark even so, and would then
-        treat an expired lease as a run.
+        If they may not run, the caller must release them, and not just let their leases expire. The server may have
+        stored the marks anyway, for example if only its reply was lost. After an expiry, it would then assume that the
+        jobs had run.
         """
         marked_ids = await self._batcher.submit(jobs)
         return all(job.id in marked_ids and job.lease.held for job in jobs)

@@ -16,8 +16,8 @@ SUSPECT_AFTER_EXPIRIES = 2
 """A job is a suspect after this many expired leases. A single expiry usually means a killed worker, not a bad job."""
 
 ALONE_AFTER_EXPIRIES = 5
-"""A suspect runs with no other job in its process after this many expired leases. It does so sooner if another crash
-would use up its attempts.
+"""A suspect runs with no other job in its process after this many expired leases. It runs alone sooner if one more
+crash would bring the number of its expired leases up to its attempt limit.
 """
 
 _EXPIRY_CAUSES = (
@@ -46,9 +46,9 @@ def triage(
         reason = dead_letter_reason(claim, limit, is_at_most_once)
         if reason is None and (is_at_most_once or _strikes(claim) < min(SUSPECT_AFTER_EXPIRIES, limit)):
             ordinary.append(job)
-        # A worker that cannot run the job, for example because it does not know the task, does not know the job's
-        # real attempt limit either. Its refusal therefore takes precedence over dead-lettering the job for having no
-        # attempts left.
+        # `refusal` returns an outcome if this worker cannot run the job, for example because it does not know the task.
+        # Such a worker does not know the task's real attempt limit either, so it could wrongly conclude that the job
+        # has no attempts left. The refusal therefore takes precedence over dead-lettering the job.
         elif outcome := policies.refusal(claim) or (reason and Dead(reason)):
             completer.settle([Ending.of(claim, outcome)])
         else:

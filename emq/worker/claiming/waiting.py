@@ -14,21 +14,22 @@ from ..retries import Retries
 WAIT_TICKS = 10
 
 MAX_WAIT_S = 15.0
-"""The longest blocking wait, because proxies close connections that stay silent for long. A wait exceeds this limit
-only if the worker's tick interval is so long that one and a half ticks do.
+"""The limit on one blocking wait, because proxies close connections that stay silent for long. The exception is a
+worker whose periodic checks of the queue (ticks) are far apart: its wait may last 1.5 tick intervals, even if that is
+longer.
 """
 
 
 class Waiting:
     """Blocks an idle worker until a wake token arrives.
 
-    One wait can safely last for several ticks, which are the worker's periodic checks of the queue. If a job has
-    arrived without a token, the next tick finds it and sends one.
+    A tick is the worker's periodic check of the queue. One wait can safely last for several ticks: if a job has arrived
+    without a wake token, the next tick finds the job and sends a token, which ends the wait.
 
     Attributes:
         pop: the blocking request that is in flight, or ``None`` if the worker is not waiting.
-        answered_at: when the server last answered a claim, or last told a waiting worker in a tick that there is
-            nothing to claim.
+        answered_at: when the server last answered a claim. While the worker waits, a tick that finds nothing to claim
+            also updates this time.
     """
 
     def __init__(self, queue: Queue, retries: Retries) -> None:
@@ -42,7 +43,7 @@ class Waiting:
 
     @property
     def relies_on_ticks(self) -> bool:
-        """Whether the worker is in a wait that outlasts a tick."""
+        """Whether the worker is in a wait of several ticks, and so needs a tick to wake it if a job has no token."""
         return self.pop is not None and self._is_long
 
     async def wait(self, tick_s: float, max_s: float | None) -> bool:
@@ -81,8 +82,9 @@ class Waiting:
         self._has_ticks = has_jobs is not None
         if not self.relies_on_ticks:
             return
-        # End a long wait if this tick failed, or if the previous tick also found jobs and its token never arrived.
-        # The server may have refused to store that token, or the waiting connection may be dead.
+        # End a long wait if this tick failed. Also end it if both this tick and the previous one found jobs, because
+        # the token that the previous tick sent should have woken the worker by now. The server may have refused to
+        # store that token, or the waiting connection may be dead.
         if has_jobs is None or (has_jobs and self._expects_token):
             self.interrupt()
         elif not has_jobs:

@@ -1,1 +1,1 @@
-"""Keeps the leases of claimed jobs."""
+"""Tracks the leases of claimed jobs, and extends them so that they do not expire."""

@@ -129,7 +129,7 @@ class Lease:
             return not self._is_lost
 
     def lose(self) -> None:
-        """Mark the lease as lost, and notify its waiters and its callback once."""
+        """Mark the lease as lost. The first call also wakes the callers of ``lost``, and runs ``on_lost``."""
         with _lock:
             self._is_lost = True
             if self._was_notified:

@@ -1,8 +1,9 @@
 """Keeps a worker from claiming jobs while its lease keeper cannot connect.
 
-After a password change, or at its connection limit, a server refuses new connections but keeps serving the open ones.
-The worker could go on claiming jobs over its open connections while the keeper extends no leases. Every long job
-would then lose its lease and run again.
+The keeper extends the worker's leases over a connection of its own. After a password change, or at its connection
+limit, a server refuses new connections but keeps serving the open ones. Without this gate, the worker could go on
+claiming jobs over its open connections while the keeper extends no leases. Every long job would then lose its lease and
+run again.
 """
 
 from __future__ import annotations
@@ -22,19 +23,19 @@ CHECK_INTERVAL_S = 1.0
 """How often the gate checks the keeper's connection. The check sends no command while the connection is open."""
 
 REPORT_AFTER_FAILURES = 5
-"""The gate logs a warning after this many consecutive failures to connect. A server restart usually ends sooner, and
-is logged only as an ordinary outage.
+"""The gate logs a warning after this many consecutive failures to connect. A restarting server is usually back before
+that, so a restart causes only the worker's ordinary messages about an outage.
 """
 
 log: logging.Logger = logging.getLogger("emq.leases")
 
 
 class LeaseGate:
-    """Opens the lease keeper's connection before it is needed, and lets the worker claim only while that works.
+    """Opens the lease keeper's connection in advance, and lets the worker claim jobs only while it is connected.
 
     Args:
         queue: the name of the worker's queue.
-        retries: logs the outage and its end.
+        retries: logs a message when the keeper fails to connect, and another when it has connected again.
         changed: an event that the gate sets when it opens, to wake the worker.
 
     Attributes:
@@ -47,15 +48,16 @@ class LeaseGate:
         self._changed = changed
         self._loop = asyncio.get_running_loop()
         self._failures = 0
-        # Under gevent, the keeper's thread fails to start and prints a traceback, so it would never open the gate.
-        # The gate starts open in that case, because jobs that are shorter than a lease still work.
+        # Under gevent, the keeper's thread fails to start and prints a traceback, so it would never open the gate. The
+        # gate starts open in that case, because a job that finishes within one lease needs no extension, and can run
+        # without the keeper.
         self.is_open: bool = greenlets.is_patched()
 
     async def watch(self, connect: Callable[[], Awaitable[Queue]]) -> None:
         """Check the keeper's connection at intervals, and open or close the gate accordingly.
 
-        This runs on the keeper's thread until it is cancelled. ``connect`` returns the queue on the keeper's
-        connection.
+        This runs on the keeper's thread until it is cancelled. ``connect`` returns a queue object that uses the
+        keeper's connection.
         """
         key, was_connected = Keyspace(self._queue).base, False
         while True:

@@ -85,7 +85,11 @@ class LeaseTable:
         return [lease for lease in leases if lease.held]
 
     def apply_reply(self, leases: Sequence[Lease], failed_ids: Sequence[str], sent_at: float) -> None:
-        """Renew ``leases``, counting from ``sent_at``. Mark those with an id in ``failed_ids`` as lost."""
+        """Apply the server's reply to a request that extended ``leases``.
+
+        The leases whose job ids are in ``failed_ids`` are marked as lost. Each of the others then lasts for one lease
+        duration from ``sent_at``, the time when the request was sent.
+        """
         refusal_counts = Counter(failed_ids)
         lost_leases = []
         # If this worker has claimed a job again, the job may be tracked under two tokens. The reply names only ids,
@@ -123,7 +127,7 @@ Guard: TypeAlias = Callable[[Jobs, Sequence[Lease]], Awaitable[Sequence[Lease]]]
 
 Watch: TypeAlias = Callable[[Callable[[], Awaitable[Jobs]]], Coroutine[None, None, None]]
 """A coroutine function that runs on the keeper's thread until the keeper stops. It is passed a function that returns
-the queue on the keeper's connection.
+a queue object that uses the keeper's connection.
 """
 
 
@@ -190,7 +194,13 @@ class LeaseKeeper:
         return self._lease_table.lost
 
     def start(self, guard: Guard | None = None, watch: Watch | None = None) -> None:
-        """Start the thread, unless it is already running. If ``guard`` is omitted, every tracked lease is extended."""
+        """Start the keeper's thread, unless it is already running.
+
+        Args:
+            guard: called before each extension, and returns the leases to stop extending. If it is omitted, every
+                tracked lease is extended.
+            watch: a coroutine function that runs on the keeper's thread until the keeper stops.
+        """
         if self._renewer is None:
             self._renewer = _RenewalThread(self, self._lease_table, self._lease_ms, guard, watch)
 
@@ -207,7 +217,10 @@ class LeaseKeeper:
             self._renewer.signal()
 
     async def stopped(self, within_s: Duration = STOP_TIMEOUT_S) -> None:
-        """Wait up to ``within_s`` seconds for the thread to end. Waiting does not use an executor thread."""
+        """Wait up to ``within_s`` seconds for the keeper's thread to end.
+
+        This method polls, so it neither blocks the event loop nor occupies a thread of the loop's executor.
+        """
         renewer, self._renewer = self._renewer, None
         deadline = time.monotonic() + as_seconds(within_s)
         while renewer is not None and renewer.thread.is_alive() and time.monotonic() < deadline:  # noqa: ASYNC110
@@ -237,7 +250,11 @@ class LeaseKeeper:
         return leases
 
     def track_copy(self, lease: Lease) -> Lease:
-        """Start extending a second lease for the same claim, which stays held if the first is marked as lost."""
+        """Return a second ``Lease`` for the same claim as ``lease``, and start extending it.
+
+        The copy stays held if ``lease`` is marked as lost. A worker can therefore tell a handler to stop by marking the
+        original as lost, and still hold the job until the handler has stopped.
+        """
         return self.track(
             lease.id, lease.token, time.monotonic() + lease.until - now() - self._lease_ms / 1000
         )
@@ -250,8 +267,8 @@ class LeaseKeeper:
         """Open a connection for the keeper's thread."""
         conn = await open_connector(self._url, self._wire)
         try:
-            # Find out now whether the server has emq's native module, because an extension may have no time for the
-            # extra round trip.
+            # Ask now whether the server has emq's native module. Otherwise the first extension would have to ask, and
+            # that extra round trip could make it time out.
             await conn.look_for_native()
         except BaseException:
             await conn.close()
@@ -346,7 +363,7 @@ class _RenewalThread:
             await self._disconnect(self._connect_task)
 
     async def _once(self) -> None:
-        """Report the leases that have expired, and extend all the others if one of them is due."""
+        """Mark the expired leases as lost. If any remaining lease is due for renewal, extend all of them."""
         leases = self._lease_table.collect_held_leases()
         if leases:
             # Start connecting now, so that even a slow connection is ready by the time a renewal is due.
@@ -412,8 +429,8 @@ class _RenewalThread:
             self._keeper.note(error, self._failures)
             self._failures += 1
             if sent_at and not isinstance(error, ServerRefused):
-                # The connection may be dead, so replace it. That happens in the background, because on a slow network
-                # it may take longer than the timeout of one call.
+                # The connection may be dead, so replace it. Reconnect in a background task, because on a slow network
+                # connecting may take longer than the timeout of one extension call.
                 self._connect_task = asyncio.create_task(self._reconnect(connect_task))
         else:
             self._keeper.note(None, self._failures)

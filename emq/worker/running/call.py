@@ -31,11 +31,11 @@ class Call:
     slot: Slot | None = None
     started_at: float = 0.0
     timeout_s: float = math.inf
-    # This much time does not count towards the timeout, because the call was held back or was waiting for a blocked
-    # event loop.
+    # This is the time that the call has spent waiting for permission to start, or for an event loop that other code was
+    # blocking. It does not count towards the timeout.
     blocked_s: float = 0.0
     lost: int = 0
-    # If this is true, the call is held back until the server has marked its jobs as started.
+    # If this is true, the server must mark the call's jobs as started before they may run.
     needs_mark: bool = False
     is_trial: bool = False
     timer: asyncio.TimerHandle | None = None

@@ -1,8 +1,11 @@
 """Stops running jobs that have been cancelled or removed.
 
 The worker polls the server while it holds jobs, because a cancellation event can be lost, and not every client
-publishes one. A cancelled job's handler may take a while to stop. Until it does, each poll also renews the job's
-place in its lane, so that the lane's next job does not overlap with it.
+publishes one.
+
+A cancelled job's handler may take a while to stop, and the next job of the same lane must not overlap with it. The
+server therefore keeps the cancelled job's place in its lane for a limited time. Each poll extends that time, until the
+handler has stopped.
 """
 
 from __future__ import annotations
@@ -51,7 +54,8 @@ async def _check_running_jobs(queue: Queue, dispatcher: Dispatcher) -> None:
     missing_jobs = [entry for entry, deadline in zip(jobs, deadlines, strict=True) if deadline is None]
     states = await queue.admin.states(job.id for _, job in missing_jobs)
     for (call, job), state in zip(missing_jobs, states, strict=True):
-        # The call may have ended during the requests above, in which case it has no jobs and nothing is left to stop.
+        # The call may have ended during the requests above. In that case `call.jobs` is empty, and there is no handler
+        # left to stop.
         if call.jobs and job.lease.held and state in ("cancelled", "absent"):
             job.lease.cancelled = state == "cancelled"
             job.lease.lose()

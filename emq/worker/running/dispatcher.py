@@ -43,8 +43,9 @@ MAX_WAIT_S = 0.2
 """A claimed job that has not started within this time is released."""
 
 SLOW_CLAIM_S = 0.8
-"""If a claim takes longer than this, the excess is deducted from the time that its jobs may wait to start
-(`MAX_WAIT_S`), because they may have been cancelled while the reply was delayed."""
+"""A claimed job may normally wait `MAX_WAIT_S` to start. If the claim request took longer than `SLOW_CLAIM_S`, the
+excess is deducted from that time, because the job may have been cancelled while the reply was delayed.
+"""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -54,12 +55,18 @@ Work = Callable[[Sequence[HeldJob]], Awaitable[Outcomes]]
 class Dispatcher:
     """Runs a bounded number of handler calls concurrently, each with at most ``jobs_per_call`` jobs.
 
-    A call is *waiting* until a slot is free. While handlers are fast, the worker prefetches jobs, so that they do not
-    wait for claims. A job that does not start promptly is released, because another worker may be idle.
+    Each call needs a *slot*, which is one unit of the worker's concurrency, and is *waiting* until a slot is free.
+    While handlers are fast, the worker claims jobs in advance, so that a free slot does not have to wait for a claim.
+    A job that does not start promptly is released back to the queue, because another worker may be idle.
 
-    A call that has a slot is *held back* in three cases: it is the trial of a job that is suspected of crashing
-    workers, it must take turns with the calls of other workers, or one of its jobs has only a single attempt. Such a
-    call is *running* once the server has marked its jobs as started. Any other call runs as soon as it has a slot.
+    A call that has a slot is *held back* in three cases:
+
+    - It is a *trial*, which is the run of a job that is suspected of crashing workers (a *suspect*).
+    - The workers in this process take turns, so that only one of them runs a job at a time.
+    - One of its jobs has only a single attempt.
+
+    A held-back call is *running* once the server has marked its jobs as started. Any other call runs as soon as it has
+    a slot.
 
     Args:
         work: runs the handler and returns an outcome for each job.
@@ -69,7 +76,7 @@ class Dispatcher:
         isolator: prepares the trials of suspects.
         completer: settles jobs.
         options: the worker's options.
-        records: stores what handlers record about their jobs.
+        records: stores what handlers report about their jobs, such as progress and checkpoints.
         policies: resolves the options of each job.
 
     Attributes:
@@ -129,7 +136,8 @@ class Dispatcher:
             # a fast handler does.
             free_calls <= prefetch // 2
             or len(self._completer) >= max_unsettled
-            # While jobs are being released, a claim would take later jobs ahead of them.
+            # Released jobs return to their old places in the queue. A claim that is made before they are back would
+            # take the jobs behind them, which would then run out of order.
             or self._completer.releasing
         ):
             return 0
@@ -143,7 +151,11 @@ class Dispatcher:
 
     @property
     def held(self) -> int:
-        """The number of jobs that are waiting, held back or running, or whose handler has outlived its call."""
+        """The number of jobs that are waiting, held back or running.
+
+        It includes the jobs that cannot be settled yet, because their handler is still running after a timeout or
+        cancellation.
+        """
         calls = (*self.running, *self._waiting_calls)
         return sum(len(call.jobs) for call in calls) + len(self.settler.withheld)
 
@@ -242,16 +254,19 @@ class Dispatcher:
         self._context = copy_context()
         self._waiting_calls += calls
         if self.slots.free:
-            # A slot is free, so only a lagging event loop can keep these calls from starting. If it lagged by more than
-            # MAX_WAIT_S, each claim would be released before any job started. So allow the next claim twice as long.
-            # The limit is reset when a call starts.
+            # A slot is free, so only a lagging event loop can keep these calls from starting. If the loop always lagged
+            # by more than MAX_WAIT_S, every claimed job would be released before it started. So let the jobs of the
+            # next claim wait twice as long. The allowed wait is reset when a call starts.
             self._allowed_wait_s *= 2
         self._fill_slots()
         if self._waiting_timer is None:
             self._watch_waiting()
 
     def _watch_waiting(self) -> None:
-        """If the first waiting job is late, release all waiting jobs, to preserve their order."""
+        """Release all waiting jobs if the first one has missed its deadline to start. Otherwise check again later.
+
+        They are all released so that the later jobs do not run before the first one.
+        """
         self._waiting_timer = None
         with contextlib.suppress(IndexError):
             if (wait_s := min(self._waiting_calls[0].start_by - time.monotonic(), MAX_WAIT_S)) <= 0:
@@ -311,8 +326,9 @@ class Dispatcher:
     async def _wait_and_call(self, slot: Slot, call: Call) -> Outcomes:
         """Hold a call back until it may start, then call the handler.
 
-        The call waits until its trial is prepared, if it is one, then for its turn among the workers that take turns,
-        and then until the server has marked its jobs as started.
+        If the call is the trial of a suspect, it first waits until the isolator has prepared the trial. If the workers
+        in this process run only one job at a time between them, it then waits for its turn. Finally, it waits until the
+        server has marked its jobs as started.
         """
         self._hold_back(call)
         if call.is_trial and (postponement := await self._isolator.prepare(call)):
@@ -328,14 +344,14 @@ class Dispatcher:
     async def _mark_started(self, call: Call) -> bool:
         """Mark the jobs of a held-back call as started, and return whether the call may proceed.
 
-        If it may not, its jobs have been released.
+        If the result is false, the call's jobs have already been released back to the queue.
         """
         if call.jobs and not await self._starter.mark(call.jobs):
             self.release_waiting()
         return self._let_go(call, None)
 
     def _let_go(self, call: Call, override: Postponed | None) -> bool:
-        """Stop holding a call back. Return false if it has been released."""
+        """Stop holding a call back. Return false if its jobs were released while it was held back."""
         try:
             self._held_back_calls.remove(call)
         except KeyError:
@@ -359,10 +375,12 @@ class Dispatcher:
             return job
         if policies.has_policy(call.claim, job.payload):
             return job
-        # The policy may lower the attempt limit but not raise it. The job's next claim is checked against the
-        # worker's limit before the policy is known, so a higher limit could not take effect.
+        # The policy may lower the attempt limit but not raise it. When the job is next claimed, the worker checks its
+        # attempts against the worker's own limit, before it knows the policy. A higher limit in the policy could
+        # therefore not take effect.
         limit = min(policy.max_attempts or job.max_attempts, job.max_attempts)
-        # Change the list in place, because the handler's wrapper reads it to report a failure.
+        # Change the list in place. The code that wraps the handler holds the same list, and reads the attempt limit
+        # from it when it reports a failure.
         cast("list[HeldJob]", call.jobs)[0] = call.jobs[0]._replace(max_attempts=limit)
         if reason := dead_letter_reason(call.claim, limit, policies.is_at_most_once(limit)):
             raise Dead(reason)
@@ -397,9 +415,9 @@ class Dispatcher:
             call.set_timer(call.timeout_s, self._time_out, slot)
 
     async def _mark_running(self, call: Call) -> None:
-        """Mark a job as started although its handler has already been called.
+        """Mark a job as started on the server, although its handler has already been called.
 
-        If the mark fails, the job is released, and `Later` is raised to end the handler.
+        If marking fails, the job is released, and `Later` is raised to end the handler.
         """
         self._hold_back(call)
         if not await self._mark_started(call):
@@ -431,7 +449,7 @@ class Dispatcher:
 
     def _abandon(self, slot: Slot) -> None:
         """Stop waiting for a handler that ignores its cancellation: end its call and close its slot."""
-        # The task has finished after all, and `_on_task_done` is about to end the call.
+        # If the task has finished after all, there is nothing to abandon: `_on_task_done` is about to end the call.
         if slot.task.done():
             return
         log.error(
@@ -456,8 +474,8 @@ class Dispatcher:
             self._end_call(slot, {})
         finally:
             self.slots.close(slot)
-        # If this task ran an abandoned handler, its slot was freed earlier, and closing it again triggers no
-        # callback. The jobs that waited for the handler to end must still be settled.
+        # If this task ran an abandoned handler, its slot was freed earlier, so closing the slot again has not called
+        # `_on_slot_free`. Call it here, to settle the jobs that were waiting for that handler to end.
         if self.settler.overdue:
             self._on_slot_free()
 
@@ -494,7 +512,8 @@ class Dispatcher:
         finally:
             if self._policies.late and jobs:
                 self._policies.late.pop(jobs[0].lease, None)
-            # The claim loop is woken last, so that these outcomes are sent before its next claim.
+            # This event wakes the worker's claim loop. It is set last, so that the outcomes of these jobs are sent to
+            # the server before the next claim.
             self.changed.set()
 
 
@@ -502,5 +521,6 @@ def _same_context(first: Context, second: Context) -> bool:
     """Return whether two contexts hold the same objects. Compare by identity, because ``==`` could run user code."""
     if (size := len(first)) != len(second):
         return False
-    # A context of size 1 holds only the worker's own slot variable, so there is nothing to compare.
+    # Both contexts always hold the worker's own variable for the current slot. If that is their only variable, there is
+    # nothing to compare.
     return size == 1 or all(second.get(var) is value for var, value in first.items())

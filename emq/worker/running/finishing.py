@@ -11,7 +11,7 @@ log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class Finishing:
-    """Counts the running jobs that must finish.
+    """Counts the running jobs that a shutdown must wait for, and starts the shutdown once none is left.
 
     Args:
         must_finish: returns whether a shutdown must wait for a given job.
@@ -32,7 +32,7 @@ class Finishing:
         self._is_stopping = False
 
     async def count(self, job: HeldJob, call_next: Callable[[HeldJob], Awaitable[object]]) -> object:
-        """A middleware that counts a job while it runs."""
+        """A middleware that counts a job while it runs, if a shutdown must wait for that job."""
         is_counted = self._must_finish(job)
         self._running += is_counted
         try:

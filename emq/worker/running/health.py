@@ -13,9 +13,9 @@ if TYPE_CHECKING:
     from .dispatcher import Dispatcher
 
 STUCK_AFTER_LEASES = 3
-"""A worker counts as stuck once a condition has lasted for this many lease durations. A lower limit would fail
-CPU-bound jobs, or jobs on a machine that is swapping. A higher limit would delay the jobs held by a worker that never
-recovers.
+"""A worker counts as stuck once one of the conditions in `Stuck` has lasted for this many lease durations. A lower
+limit would fail healthy jobs that are CPU-bound, or that run on a machine that is swapping. With a higher limit, the
+jobs held by a worker that never recovers would wait longer for another worker.
 """
 
 
@@ -27,11 +27,12 @@ class Stuck(StrEnum):
 
 
 def has_stuck_handler(dispatcher: Dispatcher, lease_ms: int) -> bool:
-    """Return whether a handler has outlived its call for too long. Thread-safe.
+    """Return whether the worker is stuck because of a handler that it could not stop. Thread-safe.
 
-    A handler that has timed out always counts. Any other handler may be doing long, legitimate work, so it counts
-    only if it keeps other jobs from running: it occupies a lane after its job was cancelled, or such handlers occupy
-    every slot.
+    This considers the handlers that are still running `STUCK_AFTER_LEASES` lease durations after the worker ended their
+    calls. If such a handler had timed out, the worker is always stuck. Any other handler may be doing long, legitimate
+    work, so it makes the worker stuck only if it keeps other jobs from running. That is the case if its job was
+    cancelled and still occupies a lane, or if there are as many of these handlers as the worker has slots.
     """
     cutoff = time.monotonic() - STUCK_AFTER_LEASES * lease_ms / 1000
     handlers = [handler for handler in dispatcher.settler.overdue if handler.since <= cutoff]

@@ -1,4 +1,4 @@
-"""Logs the start and the end of each handler call at ``DEBUG``. The worker reports failures itself."""
+"""Logs the start and the end of each handler call at ``DEBUG``. Other code logs the errors of failed calls."""
 
 from __future__ import annotations
 

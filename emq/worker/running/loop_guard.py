@@ -26,7 +26,9 @@ from .health import STUCK_AFTER_LEASES
 from .slots import slot_for_task
 
 SAMPLE_INTERVAL_S = 0.1
-"""How often the guard checks the loop while the worker holds jobs. Otherwise it checks six times per lease duration."""
+"""How often the guard checks the event loop while the worker holds jobs. While the worker is idle, the guard checks
+only six times per lease duration.
+"""
 
 BLOCKED_THRESHOLD_S = 0.2
 """Once the loop has been blocked for this long, the guard settles and releases jobs on the loop's behalf."""
@@ -36,7 +38,7 @@ MIN_SETTLE_TIMEOUT_S = 1.0
 log: logging.Logger = logging.getLogger("emq.worker")
 
 _guards: set[LoopGuard] = set()
-"""The guards that are watching. A process may run several workers on one loop."""
+"""All the running guards in this process. Several workers may share one event loop, and each has its own guard."""
 
 
 class LoopGuard:
@@ -45,10 +47,12 @@ class LoopGuard:
     While the loop is blocked, the guard settles finished jobs, releases those that have not started, and pauses the
     timeouts of the other running jobs.
 
-    The blocking handler cannot be cancelled, so the guard fails its job when the job times out, or when it has
-    blocked the loop for three lease durations. In the second case the guard gives up: the worker is stuck, and its
-    other leases are left to expire. A job in a lane is not failed at its timeout, because that would let the lane's
-    next job start while the handler is still running.
+    The blocking handler cannot be cancelled, so the guard fails that handler's job in two cases:
+
+    - The job has timed out. This does not apply to a job in a lane, because failing it would let the lane's next job
+      start while the handler is still running.
+    - The handler has blocked the loop for three lease durations. The guard then *gives up*: the worker counts as stuck,
+      and the leases of its other jobs are left to expire.
     """
 
     def __init__(self, queue: Queue, lease_ms: int, dispatcher: Dispatcher, completer: Completer) -> None:
@@ -83,9 +87,10 @@ class LoopGuard:
         return self._has_given_up and not any(guard.has_to_act(self._limit_s) for guard in self._neighbours())
 
     def has_to_act(self, within_s: float) -> bool:
-        """Return whether this guard has yet to give up its worker's jobs, and is worth waiting for.
+        """Return whether another worker on the same loop should wait for this guard to give up.
 
-        It is worth waiting for if it gives up after the loop has been blocked for at most ``within_s`` seconds.
+        It should wait if this guard's worker is not idle, and the guard has not given up yet. It should not wait for a
+        guard that gives up only after the loop has been blocked for longer than ``within_s`` seconds.
         """
         return self._limit_s <= within_s and not (self._has_given_up or self._is_idle)
 
@@ -97,7 +102,10 @@ class LoopGuard:
         return [guard for guard in list(_guards) if guard.loop is self.loop and guard is not self]
 
     async def watch(self, connect: Callable[[], Awaitable[Queue]]) -> None:
-        """Sample the loop until cancelled. ``connect`` returns the queue on the keeper's connection."""
+        """Check at intervals whether the worker's loop is blocked, until this task is cancelled.
+
+        ``connect`` returns a queue object that uses the lease keeper's connection.
+        """
         woken = asyncio.Event()
         self._wake_thread = partial(call_on, asyncio.get_running_loop(), woken.set)
         _guards.add(self)
@@ -129,7 +137,8 @@ class LoopGuard:
         failed_jobs = self._blocking_jobs(must_give_up) if blocked_s >= self._lease_s / 4 else []
         failures = self._report(failed_jobs, blocked_s)
         if len(self._completer) or failures:
-            # An error can be ignored, because the next sample or the worker's own loop sends these outcomes again.
+            # An error can be ignored, because these outcomes are sent again, either by the guard's next check or by the
+            # worker's own loop once that is no longer blocked.
             with contextlib.suppress(EmqError, OSError):
                 async with asyncio.timeout(max(self._lease_s / 4, MIN_SETTLE_TIMEOUT_S)):
                     queue = Queue(
@@ -152,8 +161,8 @@ class LoopGuard:
     def _report(self, failed_jobs: Sequence[HeldJob], blocked_s: float) -> list[Ending]:
         """Log the blocked loop's stack, and return the requests that fail ``failed_jobs``.
 
-        The stack is logged whenever jobs are failed. Otherwise it is logged once, after the loop has been blocked for
-        a whole lease.
+        The stack is logged whenever jobs are failed. If no job is failed, it is logged only once, after the loop has
+        been blocked for a whole lease duration.
         """
         if not failed_jobs and (blocked_s < self._lease_s or self._has_logged):
             return []
@@ -184,8 +193,9 @@ class LoopGuard:
         if task is not None and (slot := slot_for_task(task)) is not None:
             culprit = next((call for call in calls if call.slot is slot), None)
         else:
-            # The blocking code belongs to no known slot, but may be a task or callback that a handler created. A call
-            # is blamed for it only if no other call is running on this loop.
+            # The blocking code does not run in the task of any known slot, but it may be a task or callback that a
+            # handler created. The guard cannot tell which handler that was, so it blames a call only if that is the
+            # only call running on this loop.
             is_alone = len(calls) == 1 and not any(guard.dispatcher.running for guard in self._neighbours())
             culprit = calls[0] if is_alone else None
         if (task, culprit) != self._blocker:

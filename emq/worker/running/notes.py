@@ -15,8 +15,8 @@ from ..leasing.lease import Lease
 Write: TypeAlias = Callable[[], Awaitable[object]]
 
 MAX_WAIT_S = 1.0
-"""How long a handler waits for a write. Once a write has taken longer, handlers stop waiting for their writes until
-one succeeds.
+"""The longest time for which a handler waits for a write. Once a write has taken longer or has failed, the server
+counts as unhealthy. Handlers then do not wait for their writes at all, until a write succeeds.
 """
 
 MAX_BACKLOG = 100

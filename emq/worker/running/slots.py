@@ -1,8 +1,9 @@
 """Concurrency slots, and the threads that handlers start in them.
 
 ``asyncio.to_thread`` uses the event loop's default executor, which may have fewer threads than the worker has slots.
-Jobs would queue there while their timeouts run. Replacing that executor would affect the host application, so the
-worker wraps ``loop.run_in_executor`` instead and diverts only the calls that its handlers make.
+Jobs would then wait for a thread, and could time out while they wait. Replacing that executor would affect the
+application that the worker runs in. The worker therefore wraps ``loop.run_in_executor`` instead, and sends only the
+calls that its handlers make to its own threads.
 """
 
 from __future__ import annotations
@@ -33,7 +34,7 @@ class Slot:
     """One unit of a worker's concurrency. It is occupied until its task and all of its threads have finished.
 
     Attributes:
-        threads: the number of its blocking calls that have not ended.
+        threads: the number of blocking calls that its handler has passed to threads, and that have not ended.
         resumed_at: the latest time at which the slot's task is known to have yielded to the event loop, in seconds of
             ``time.monotonic()``.
     """
@@ -94,10 +95,12 @@ def current_queue() -> str | None:
 
 
 async def apply_policy(job: HeldJob, policy: JobPolicy) -> HeldJob:
-    """Apply a policy to the running job, unless the worker did so when it claimed the job. Return the job to use.
+    """Apply a policy to the running job, and return the job with its updated attempt limit.
 
-    The worker cannot always find the policy at the claim. A wrapper around a handler hides the handler's
-    ``job_policy`` method, and a payload may be readable only after a middleware has decoded it.
+    A policy holds the options of one job, such as its attempt limit and timeout. The worker normally applies it when
+    it claims the job, and this function then returns the job unchanged. However, the worker cannot always find the
+    policy that early. A wrapper around a handler hides the handler's ``job_policy`` method, and a payload may be
+    readable only after a middleware has decoded it.
 
     Raises:
         Dead: the policy does not allow this attempt.
@@ -111,8 +114,8 @@ def start_with(first_checkpoint: Awaitable[bool]) -> Awaitable[object]:
     """Let the running job's first checkpoint also mark the job as started on the server, which saves a round trip.
 
     Args:
-        first_checkpoint: an awaitable that sends the checkpoint, and returns whether the server stored it. If it did
-            not, the worker marks the job with a separate request.
+        first_checkpoint: an awaitable that sends the checkpoint, and returns whether the server stored it. If the
+            checkpoint was not stored, the worker marks the job with a separate request.
 
     Raises:
         Later: the job has a single attempt, and could not be marked as started.
@@ -157,13 +160,13 @@ class SlotPool:
         return slot
 
     def close(self, slot: Slot) -> None:
-        """Free a slot whose task has finished or was abandoned, as soon as its threads have finished."""
+        """Close a slot whose task has finished or was abandoned. The slot becomes free once its threads have ended."""
         slot.open = False
         _slot_by_task.pop(slot.task, None)
         self._free_if_unused(slot)
 
     def submit(self, slot: Slot, function: Callable[..., Any], *args: Any) -> asyncio.Future[Any]:
-        """Run a function in a thread that counts against ``slot``."""
+        """Run a function in a thread. ``slot`` stays occupied at least until the function has ended."""
         call, on_end = partial(_run_in_slot, slot, function, *args), partial(self._on_thread_done, slot)
         future = self._threads.submit(call, on_end, is_extra=slot.threads > 0)
         slot.threads += 1

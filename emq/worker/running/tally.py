@@ -1,7 +1,10 @@
-"""Adds up a worker's runs in memory, for its heartbeats and its metrics.
+"""Keeps statistics of a worker's runs in memory, for its heartbeats and its metrics.
 
-Only the worker's event loop writes, and every count only grows. So the heartbeat's thread reads without a lock, and
-sends the difference from its last reading.
+A run is a job's attempt that ended in success or failure. A heartbeat is the worker's periodic report to the server,
+which is sent from another thread.
+
+Only the worker's event loop changes the counts, and they never decrease. The heartbeat's thread can therefore read them
+without a lock. It sends the amount by which each count has grown since its previous reading.
 """
 
 from __future__ import annotations
@@ -27,21 +30,32 @@ MAX_TASKS = 1_000
 MAX_NAME_BYTES = 200
 
 LastRun: TypeAlias = tuple[float, float, str, str]
-"""When a run ended by ``time.monotonic()``, its duration in seconds, its outcome and its job's id."""
+"""Describes one run: the value of ``time.monotonic()`` when it ended, its duration in seconds, its outcome, and the id
+of its job.
+"""
 
-# A payload that calls a task starts with one of these. They are compared with a slice of the payload, which is faster
-# than `startswith`.
+# A payload that calls a task starts with one of these two prefixes: that of a task's JSON, or that of a tracing
+# envelope around the JSON. Both are cut to 7 bytes, so that `Tally.add` can compare them with one slice of the payload,
+# which is faster than `startswith`.
 _CALL_STARTS = (TASK_PREFIX[:7], ENVELOPE_PREFIX[:7])
 _NAME_START = len(TASK_PREFIX)
 _SHORTEST_S = BOUNDS_S[0]
 _JOURNAL_OUTCOMES = {Fate.POSTPONED: None, Fate.RETRIED: "failed", Fate.DEAD: "dead"}
 
-# What differs between equal calls: a trace context, or the secret of a Django result.
+# This matches the end of a payload, which can differ between two calls of the same task with the same arguments. It
+# holds either a trace context, or the random secret in the id of a Django task's result. It is removed before a job's
+# payload is compared with a repeat's payload.
 _VARYING_END = re.compile(rb',"(?:trace":\{[^{}]*|secret":"\w*"\})\}\}$')
 
 
 class Failures(NamedTuple):
-    """Counts of failed runs, and of the jobs that failed their first attempt and their last."""
+    """The failure counts of one task.
+
+    Attributes:
+        runs: the number of runs that failed.
+        jobs: the number of jobs whose first attempt failed.
+        dead: the number of jobs that failed permanently, and so became dead letters.
+    """
 
     runs: int = 0
     jobs: int = 0
@@ -50,10 +64,16 @@ class Failures(NamedTuple):
 
 @dataclass(slots=True)
 class TaskTally:
-    """One task's runs since the worker started. `emq.monitoring.journal.FAILURES` describes ``counts``.
+    """The statistics of one task's runs since the worker started.
 
     Attributes:
-        streak_start: the successes and the failures that preceded the latest series of failures.
+        counts: a histogram of the durations of all runs, with the buckets that `BOUNDS_S` defines. One more element, at
+            the index `FAILURES`, is the number of those runs that failed.
+        streak_start: the number of successful runs and the value of ``failures``, as they were just before the latest
+            series of consecutive failures began.
+        has_repeat: whether a repeat enqueues jobs of this task.
+        prefix: the bytes with which this task's payloads start, if they are known. The default matches no payload that
+            calls a task.
     """
 
     counts: list[int] = field(default_factory=lambda: [0] * (FAILURES + 1))
@@ -63,10 +83,10 @@ class TaskTally:
     failures: Failures = field(default_factory=Failures)
     streak_start: tuple[int, Failures] = (0, Failures())
     has_repeat: bool = False
-    prefix: bytes = b"-"  # how its payloads start, if that is known; no call starts with this default
+    prefix: bytes = b"-"
 
     def add_failure(self, job: HeldJob, is_dead: bool) -> None:
-        """Count a run, which is in ``counts`` already, as failed."""
+        """Count a run as failed. The caller must already have added the run to its duration bucket in ``counts``."""
         self.counts[FAILURES] += 1
         if (successes := count_successes(self.counts)) != self.streak_start[0]:
             self.streak_start = (successes, self.failures)
@@ -80,15 +100,19 @@ def count_successes(counts: list[int]) -> int:
 
 
 class Tally:
-    """Counts the attempts that completed or failed. A job that is postponed, cancelled or released is not a run.
+    """Counts a worker's runs for each task.
+
+    An attempt does not count as a run if its job was postponed, cancelled or released.
 
     Args:
-        is_batch: whether the handler takes batches. Each job then has the duration of its batch, and no task name.
+        is_batch: whether the handler takes batches of jobs. If it does, each job is recorded with the duration of its
+            whole batch, and without a task name.
 
     Attributes:
-        last_runs: the last run of each repeat, until a heartbeat takes it.
-        unrunnable: likewise, a job of each task that this worker could not run.
-        postponed: how often each task has postponed a job with `Later`.
+        last_runs: the latest run of each repeat, by the repeat's name. A heartbeat removes the entries that it reports.
+        unrunnable: for each task that this worker could not run, the id of one such job. A heartbeat removes these
+            entries too when it reports them.
+        postponed: for each task, how many times its handler has postponed a job with `Later`.
     """
 
     def __init__(self, is_batch: bool) -> None:
@@ -102,20 +126,28 @@ class Tally:
         self.postponed: Counter[str] = Counter()
 
     def name_of(self, payload: bytes) -> str:
-        """Return the name under which a job is reported. Thread-safe."""
+        """Return the task name under which a job is reported, or `NO_TASK` if it has none. Thread-safe."""
         may_be_call = not self._is_batch and payload.startswith(_CALL_STARTS)
         name = task_name(payload, strict=True) if may_be_call else None
         return (name or NO_TASK).encode()[:MAX_NAME_BYTES].decode(errors="ignore")
 
     def watch(self, repeats: Iterable[tuple[str, bytes, str | None]]) -> None:
-        """Keep the last runs of these repeats: their names, payloads and lanes. A job does not name its repeat."""
+        """Set the repeats whose latest runs are recorded in ``last_runs``. Each is given as (name, payload, lane).
+
+        A job does not record which repeat enqueued it. Any job with the same payload and lane as a repeat therefore
+        counts as a run of that repeat.
+        """
         self._repeats = {}
         for name, payload, lane in repeats:
             self._repeats.setdefault((_VARYING_END.sub(b"", payload), lane or None), []).append(name)
             self._find(payload).has_repeat = True
 
     def add(self, jobs: Sequence[HeldJob], outcomes: Outcomes, ended_at: float, duration_s: float) -> None:
-        """Count one call of the handler. This runs for every job, so the common case calls no other method."""
+        """Record the outcome and duration of each job in one call of the handler.
+
+        This method runs for every job, so it must be fast. It therefore handles the common case, a single job that
+        completed, inline instead of calling ``_add_runs``.
+        """
         job, task = jobs[0], self._unnamed
         if not self._is_batch:
             id, payload = job.id, job.payload
@@ -142,7 +174,10 @@ class Tally:
                 self.postponed[name if name in self.tasks else OTHER_TASKS] += 1
 
     def totals(self) -> tuple[dict[str, int], dict[str, float]]:
-        """Return the number of runs of each task that has run, and their total duration in seconds."""
+        """Return two mappings by task name: the number of runs, and their total duration in seconds.
+
+        Tasks that have not run, and jobs without a task name, are left out.
+        """
         counts = {name: sum(task.counts[:FAILURES]) for name, task in self.tasks.copy().items() if name}
         runs = {name: count for name, count in counts.items() if count}
         return runs, {name: self.tasks[name].seconds for name in runs}
@@ -177,7 +212,10 @@ def _is_postponed_by_task(outcome: Outcome | None) -> bool:
 
 
 def _describe(job: HeldJob, outcome: Outcome | None) -> str | None:
-    """Return the outcome of a run as the journal names it, or ``None`` if it was no run."""
+    """Return the outcome under which an attempt is reported: ``completed``, ``failed`` or ``dead``.
+
+    Return ``None`` if the attempt does not count as a run, for example because its job was postponed or cancelled.
+    """
     if not job.lease.held:
         return None if job.lease.cancelled else "failed"
     if isinstance(outcome, BaseException):

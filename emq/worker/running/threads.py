@@ -1,11 +1,12 @@
 """Runs the blocking calls of a worker's handlers in threads.
 
 Waking a thread for each call, and waking the event loop for each result, would take longer than a short task does. A
-thread that is already awake therefore takes the next waiting call, and the loop collects all the results that are
-ready at once.
+thread that is already awake therefore takes the next waiting call, and the loop collects all the results that are ready
+at once.
 
-A slow call must not delay the others. Before a thread starts a call, it therefore wakes another thread if any calls
-are waiting or any results have not been collected.
+A slow call must not delay the others. Before a thread starts a call, it therefore wakes another thread if any calls are
+waiting or any results have not been collected. That second thread runs the waiting calls, and wakes the loop to collect
+the results.
 """
 
 from __future__ import annotations
