@@ -33,7 +33,7 @@ MAX_PAGE_SIZE = 1_000
 SAMPLE_SIZE = 1_000
 """The maximum number of lanes, active jobs or scheduled jobs that one call examines."""
 
-# A sorted set's score is a double, and this is the largest integer up to which doubles are exact.
+# A sorted set's score is a double, which can represent every integer up to this one exactly.
 _MAX_SCORE = 2**53
 # Each step of `obliterate` scans this many keys.
 _SCAN_COUNT = 1_000
@@ -132,8 +132,9 @@ class Admin:
         now = int(time_reply[0]) * 1_000 + int(time_reply[1]) // 1_000
         lease_deadlines, due_times = parse_scores(active), parse_scores(scheduled)
         ring = [*ring, *resting]
-        # A lane can have jobs without being in the round-robin ring, because it is at its concurrency limit or is
-        # paused. The first kind counts towards the age. A paused lane does not, because its jobs wait on purpose.
+        # The ring lists the lanes that can be served. A lane with jobs is missing from it if the lane is at its
+        # concurrency limit or is paused. The jobs of a lane at its limit count towards the age. Those of a paused lane
+        # do not, because they wait on purpose.
         if held_back := [*set(waiting).difference(ring)]:
             are_paused = await self._conn.command("SMISMEMBER", k.paused, *held_back)
             ring += [group for group, is_paused in zip(held_back, are_paused, strict=True) if not is_paused]
@@ -309,11 +310,12 @@ class Admin:
     async def repair(self, *, apply: bool = False, progress: Progress | None = None) -> list[Orphan]:
         """Return the orphaned jobs: those that are stored but are not in any state's set.
 
-        This is safe to run on a live queue.
+        The queue lists the ids of each state's jobs in a sorted set, so no worker ever finds an orphan. This method is
+        safe to run on a live queue.
 
         Args:
-            apply: also return the orphans to the queue, and recount the lanes. Dead jobs stay dead. Scheduled jobs
-                become pending immediately, because their due time was lost. The default is a dry run.
+            apply: also put the orphans back in the queue, and call :meth:`emq.Lanes.recount`. Dead jobs stay dead.
+                Scheduled jobs become pending immediately, because their due time was lost. The default is a dry run.
             progress: called after each step with the number of orphans so far.
 
         Source: lua/repair.lua
@@ -431,7 +433,8 @@ class Admin:
         """Return the ids of the newest pending jobs, including those in lanes."""
         k = self._keys
         sets = [k.pending, *(k.lane(group) for group in await self._lanes.groups())]
-        # The page has at most `limit` jobs, so they can only come from the `limit` sets whose newest ids are highest.
+        # First read only the newest id of each set, and rank the sets by that id. The page has at most `limit` jobs, so
+        # only the first `limit` sets can contribute to it.
         heads = zip(await self._newest_ids(sets, 1, start), sets, strict=True)
         newest_sets = sorted(((ids[0], name) for ids, name in heads if ids), reverse=True)[:limit]
         id_lists = await self._newest_ids([name for _, name in newest_sets], limit, start)
@@ -450,7 +453,7 @@ class Admin:
         return replies
 
     async def _page_by_score(self, source: str, limit: int, before: str) -> dict[bytes, int]:
-        """Return the ids and scores that follow ``before`` in a sorted set, highest score first."""
+        """Return a page of a sorted set's ids and scores, highest score first, starting after the id ``before``."""
         first_rank = 0
         if before:
             rank = await self._conn.command("ZREVRANK", source, before)
@@ -494,5 +497,5 @@ def parse_scores(reply: list[Any]) -> dict[bytes, int]:
     """Convert a RESP2 or RESP3 ``WITHSCORES`` reply to a dict that maps each member to its score."""
     is_flat = not reply or not isinstance(reply[0], list)
     score_pairs = zip(reply[::2], reply[1::2], strict=True) if is_flat else reply
-    # Another client may have stored an infinite score.
+    # The score is clamped, because another client may have stored an infinite one, which int() cannot convert.
     return {id: int(max(-_MAX_SCORE, min(float(score), _MAX_SCORE))) for id, score in score_pairs}

@@ -1,4 +1,4 @@
-"""What queues and lanes share: leases, settling, the schedule and deduplication keys."""
+"""The methods that `Queue` and `Lanes` share, for leases, settling, scheduled jobs and deduplication keys."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ class QueueBase(Leases, Settling):
         return moved_count, next_due_ms if next_due_ms >= 0 else None
 
     async def _schedule(self, id: str, payload: str | bytes, mode: str, ms: int, *group: str) -> Admission:
-        """Schedule one job, which enters the lane of ``group``, if given, when it is due."""
+        """Schedule one job. If a ``group`` is given, the job enters that group's lane when it is due."""
         require_non_negative(ms, "a time or delay in ms")
         verdicts = refuse_invalid_ids([id])
         if not all(map(is_valid, group)):
@@ -76,7 +76,7 @@ class QueueBase(Leases, Settling):
         verdicts: list[Verdict | None],
         terms: Sequence[Sequence[str | int]],
     ) -> list[Verdict]:
-        """Schedule the jobs that ``verdicts`` has not already refused.
+        """Schedule jobs, skipping each one whose entry in ``verdicts`` is already a refusal.
 
         ``terms`` has three values for each job: its group or "", the mode ("at" or "in"), and the time or delay in
         milliseconds.

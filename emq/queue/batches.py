@@ -47,7 +47,7 @@ async def flush_each(
     """Call a script once for each ``None`` in ``outcomes``, and store ``read(reply)`` in its place.
 
     Args:
-        key: one of the queue's keys.
+        key: any one of the queue's keys. It selects the server in a cluster.
         build_frame: encodes the call for an index. It runs while earlier calls are being sent, so it must not raise.
         sizes: the size of each call's payload, if it has one.
 
@@ -79,7 +79,8 @@ async def flush_chunks(
 
     Args:
         keys: the KEYS of every call.
-        columns: one sequence per argument of an item, each either all text or all bytes.
+        columns: the items' arguments, as one sequence per argument, such as all the ids and then all the payloads. A
+            sequence must be either all text or all bytes.
         max_items: the maximum number of items per call.
         payloads: the column that counts towards `CHUNK_BYTES`, if any.
         leading_args: arguments that precede the items in every call.
@@ -101,8 +102,8 @@ async def flush_chunks(
             error.replies = _replies_per_item(error.replies, chunks)
             raise
 
-    # A large payload is always alone in its chunk, so the size of each chunk's first payload is enough to recognize a
-    # large call.
+    # The connection uses `sizes` only to recognize large calls. A large payload is always alone in its chunk, so the
+    # size of each chunk's first payload is enough for that.
     sizes = [len(payloads[chunk.start]) for chunk in chunks] if payloads else ()
     frames = LazySequence(len(chunks), build_frame, MAX_UNANSWERED_CALLS if max_items > 1 else None, sizes)
     return await _flush(send_all, frames, indexes, outcomes, read)
@@ -150,7 +151,7 @@ def _chunks(count: int, max_items: int, payloads: Sequence[bytes]) -> Iterator[s
 
 
 def _replies_per_item(replies: Sequence[Reply], chunks: Sequence[slice]) -> list[Reply]:
-    """Return one reply per item. The error or missing reply of a whole call applies to each of its items."""
+    """Return one reply per item. If a whole call failed or got no reply, each of its items gets that error or None."""
     item_replies: list[Reply] = []
     for reply, chunk in zip(replies, chunks, strict=True):
         applies_to_all = reply is None or isinstance(reply, ServerError)
@@ -192,8 +193,8 @@ Source: TypeAlias = Literal["pending", "lanes", "turn", "lanes+pending", "pendin
 """The values of the ``source`` argument of lua/claim.lua, which says where jobs are claimed from."""
 
 MAX_LANE_JOBS = 100
-"""The maximum number of jobs that one claim call takes from lanes, unless it claims a lane's whole turn. Claiming a job
-from a lane takes twice as much server time as claiming a job that has no lane."""
+"""The maximum number of jobs that one claim call takes from lanes, except in `Lanes.claim_turn`. This limit is lower
+than the limit for jobs without a lane, because claiming a job from a lane takes twice as much server time."""
 
 CLAIM_SLICE: Mapping[Source, int] = {
     "pending": 200,
@@ -204,10 +205,11 @@ CLAIM_SLICE: Mapping[Source, int] = {
 }
 """The maximum number of jobs per claim call, by source, so that other clients wait a few milliseconds at most."""
 
-# The claim script stops after it has dropped this many invalid entries, and must then be called again.
+# The claim script drops invalid entries, such as an id whose job data is missing. It stops after this many, and must
+# then be called again.
 _MAX_INVALID_ENTRIES = 1_000
 
-# `tuple.__new__` builds a `Claim` in half the time of its constructor, which matters because it runs for every job.
+# `tuple.__new__` builds a `Claim` in half the time that `Claim(...)` takes. This matters, because every job needs one.
 _new_tuple = tuple.__new__
 
 
@@ -224,9 +226,12 @@ async def claim_from(
     ranks: str = "",
     generation: str = "",
 ) -> tuple[list[Claim], int | None]:
-    """Claim up to ``size`` jobs, and return them with the milliseconds until a rate limit allows more, or ``None``.
+    """Claim up to ``size`` jobs. Return the claims and a time to wait.
 
-    If a call after the first fails, the jobs already claimed are returned.
+    A large claim takes several script calls. If a call after the first fails, the jobs already claimed are returned.
+
+    If the last call claimed nothing because of a rate limit, the time to wait is the milliseconds until that limit
+    allows another job. Otherwise it is ``None``.
 
     Raises:
         MalformedArgument: a number is out of range; nothing was sent.
@@ -263,8 +268,9 @@ async def _claim_slice(
     """Run the claim script. Run it again if it claimed nothing because it reached its limit of invalid entries."""
     script_keys = (keys.pending, keys.ring, keys.active, keys.base)
     while True:
-        # If the queue's cluster slot is being migrated, wait for at most a quarter of the lease. Callers time a lease
-        # from before the claim, so after a longer wait the jobs would appear to have expired.
+        # If the queue's cluster slot is being migrated, wait for at most a quarter of the lease. A caller measures the
+        # lease from the moment before it sent the claim, so the wait counts against the lease. After a long wait, the
+        # caller would treat the new leases as already expired.
         reply = await conn.run(script("claim"), script_keys, args, migration_timeout_s=lease_ms / 4_000)
         if isinstance(reply, list):
             if reply and type(reply[0]) is int:
@@ -298,7 +304,7 @@ EXTEND_SLICE = 350
 """The maximum number of leases per script call. Calls are sent one at a time, so other clients wait only briefly."""
 
 NATIVE_EXTEND_SLICE = 1_000
-"""The maximum number of leases per call of the native command."""
+"""The maximum number of leases per call of EMQ.EXTENDS, the native command that replaces the script on some servers."""
 
 IdsAndTokens = tuple[Sequence[str], Sequence[str]]
 """Two parallel sequences: job ids and their fencing tokens."""
@@ -337,7 +343,7 @@ def _slice_pairs(pairs: IdsAndTokens, start: int, end: int) -> IdsAndTokens:
 
 
 async def _shared_deadline(conn: Connector, keys: Keyspace, lease_ms: int) -> str:
-    """Return a lease argument that gives every call the same deadline."""
+    """Return a lease argument that includes the server's current time, so that every call gets the same deadline."""
     return f"{lease_ms}@{await conn.clock(keys.base)}"
 
 

@@ -23,7 +23,7 @@ MOVE_SLICE = 500
 
 
 class QueueCore:
-    """The state of a queue. `emq.queue.base.QueueBase` describes the arguments."""
+    """Holds a queue's connector, keys and settings. `emq.queue.base.QueueBase` describes the arguments."""
 
     def __init__(
         self,

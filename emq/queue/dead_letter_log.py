@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from ..support.escaping import sanitize_record
 
 log: logging.Logger = logging.getLogger("emq.worker")
-# The filter is needed because a reason often quotes the payload, which is untrusted text.
+# Log records must be sanitized, because the reason for a job's failure often quotes its payload, which is untrusted.
 log.addFilter(sanitize_record)
 
 HEAD_BYTES = 2_000
@@ -50,7 +50,7 @@ def describe_job(id: str, payload: bytes) -> str:
 def log_dead_letter(
     queue: str, id: str, payload: bytes, reason: str, cause: BaseException | None = None
 ) -> None:
-    """Log one error that names the job, its queue, its task if it has one, and the reason with its cause."""
+    """Log one error with the job's id, queue, task (if any) and reason, and with the traceback of ``cause``."""
     task = task_name(payload, strict=True)
     log.error(
         "dead-lettered %s in queue %s: %s",

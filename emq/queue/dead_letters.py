@@ -85,7 +85,8 @@ class DeadLetters:
 
         Raises:
             Gone: there is no such job.
-            WrongState: the job is not dead, a required child failed, or its flow was cancelled.
+            WrongState: the job is not dead, a child that it requires was cancelled or deleted, or its flow was
+                cancelled.
 
         Source: lua/dead_requeue.lua
         """
@@ -97,7 +98,8 @@ class DeadLetters:
     async def requeue_many(self, ids: Iterable[str]) -> list[Requeued | Refused]:
         """Requeue several jobs in one round trip, and return the outcome of each in input order.
 
-        The outcome is ``refused:children`` for a job whose required child failed or whose flow was cancelled.
+        The outcome is ``refused:children`` if a child that the job requires was cancelled or deleted, or if the job's
+        flow was cancelled.
 
         Raises:
             EmptyPipeline: ``ids`` is empty.
@@ -121,7 +123,8 @@ class DeadLetters:
     async def remove(self, id: str) -> None:
         """Delete a dead letter.
 
-        A parent that requires this job stays dead; to avoid that, use :meth:`emq.Admin.remove`.
+        If the job is a child in a flow, and its failure dead-lettered its parent, the parent can then never be
+        requeued. To be able to requeue the parent, delete the child with :meth:`emq.Admin.remove` instead.
 
         Raises:
             Gone: there is no such job.
@@ -157,7 +160,7 @@ class DeadLetters:
 
 
 async def purge_page(conn: Connector, keys: Keyspace, before_ms: int, cursor: bytes) -> tuple[bytes, int]:
-    """Purge one page of dead letters. Return the next cursor, empty at the end, and the number deleted."""
+    """Purge one page of dead letters. Return the next cursor (empty after the last page) and the number deleted."""
     first = encode("JOB", max(0, before_ms - EPOCH_MS) << 22)[3:]
     args = (max(0, before_ms), first, cursor, _PURGE_BATCH_SIZE)
     deleted_count, examined_count, last_id = await conn.run(

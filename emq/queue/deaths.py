@@ -1,7 +1,9 @@
-"""Enqueues the hooks of dead jobs, for the task option ``on_dead``.
+"""Enqueues the hooks of dead jobs. A hook is the task that another task names in its ``on_dead`` option.
 
-A job can die inside a script, with no worker involved. So its payload carries a mark, which names the hook, and the
-script that dead-letters a marked job stores a record of the death; see lua/shared/death.lua.
+A Lua script can dead-letter a job that no worker is running, such as a parent whose child has failed. The script does
+not know the task's options, so the job's payload names the hook in its ``on_dead`` member, which is called the mark.
+A script that dead-letters a job with a mark stores a copy of the payload as a record of the death; see
+lua/shared/death.lua. Workers read these records later, and enqueue the hooks.
 """
 
 from __future__ import annotations
@@ -26,11 +28,11 @@ log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class Mark(NamedTuple):
-    """Everything that a worker needs to enqueue a hook, even if it does not know that task.
+    """Everything that a worker needs to enqueue a hook, even if the hook's task is not defined in that worker.
 
     Attributes:
-        lane: the lane of the hook's priority or limit, or an empty string.
-        own_mark: the hook's own mark as text, if it has ``on_dead`` too.
+        lane: the lane in which the hook's jobs wait if the hook has a priority or a limit; otherwise an empty string.
+        own_mark: if the hook has an ``on_dead`` option itself, the text of the mark that names that second hook.
     """
 
     queue: str
@@ -43,7 +45,10 @@ class Mark(NamedTuple):
 
     @classmethod
     def parse(cls, text: str) -> Mark:
-        """Read a mark's text. Only the task's name may contain a slash, and no part contains a line break."""
+        """Parse the text of a mark, which is ``queue/lane/task``, followed by any ``own_mark`` on the next lines.
+
+        The task's name may contain a slash, but the queue and the lane cannot. None of the three contains a line break.
+        """
         line, _, own_mark = text.partition("\n")
         queue, lane, task = line.split("/", 2)
         return cls(queue, lane, task, own_mark)
@@ -67,7 +72,9 @@ async def enqueue_hooks(queue: Queue) -> None:
 
 
 async def take_deaths(queue: Queue) -> dict[str, bytes]:
-    """Return a batch of records, by the ids under which their hooks must be enqueued.
+    """Return a batch of death records, as a dict from the job id that a hook must get to the dead job's payload.
+
+    A record keeps that id until it is deleted. If two callers enqueue the same hook, the second is thus a duplicate.
 
     Source: lua/take_deaths.lua
     """
@@ -77,7 +84,7 @@ async def take_deaths(queue: Queue) -> dict[str, bytes]:
 
 
 def _read_hook(id: str, payload: bytes) -> Outgoing | None:
-    """Return the job that a record asks for. Return ``None`` if the payload only looks like a marked call."""
+    """Return the job that runs the hook named in a dead job's payload, or ``None`` if that payload is malformed."""
     try:
         call = json.loads(payload)
         mark = Mark.parse(call["on_dead"])

@@ -1,8 +1,8 @@
 """Keeps a queue's repeats, lane limits and rates in step with what its workers' tasks declare.
 
-A worker cannot tell whether its code is older or newer than another worker's, so it must not remove a setting just
-because it does not declare that setting itself. Instead, every worker keeps renewing its own declarations, and a
-setting is withdrawn only when its declaration has expired.
+During a deployment, workers with old and new code run side by side, and a worker cannot tell which code is newer. So
+it must not remove a setting just because its own tasks do not declare that setting. Instead, every worker stores its
+declarations in keys that expire, and keeps renewing them. A setting is removed only when its declaration has expired.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 DECLARATION_TTL_S = 60
 
 TASK_LANES = "TSK"
-"""The namespace of the lanes of tasks that have a limit or a rate."""
+"""A task that has a limit or a rate gets a lane of its own. This is the prefix of those lanes' ids."""
 
 Log: TypeAlias = logging.Logger | logging.LoggerAdapter[Any]
 
@@ -123,7 +123,7 @@ class Rate:
         ]
 
     async def apply(self, queue: Queue) -> bool:
-        """Set the rate if it has changed, and return whether it has. Recent claims count towards the new rate."""
+        """Set the rate, and return whether it has changed. Claims made under the old rate count towards the new one."""
         keys = Keyspace(queue.name)
         if await queue.conn.command("HGET", keys.grate, self.lane) == b"%d %d" % (self.jobs, self.per_ms):
             return False
@@ -135,11 +135,12 @@ Declaration: TypeAlias = Schedule | Limit | Rate
 
 
 class Declarations:
-    """What one worker declares for its queue.
+    """The repeats, lane limits and rates that one worker declares for its queue.
 
     Args:
-        adopts: a prefix of repeat names. A repeat with this prefix is withdrawn once no worker declares it, even if
-            it is missing from the server's list of declarations.
+        adopts: a prefix of repeat names. Normally, only a repeat that is in the server's list of declarations can be
+            withdrawn. A repeat whose name has this prefix is withdrawn once no worker declares it, even if it is not
+            in that list.
 
     Attributes:
         log: the logger for changes and failures.
@@ -174,7 +175,7 @@ class Declarations:
         """Apply and renew these declarations, and withdraw those that no running worker makes.
 
         Raises:
-            ServerRefused, NotSent, Uncertain: some may be missing. It is safe to retry the call.
+            ServerRefused, NotSent, Uncertain: some declarations may not have been applied. It is safe to retry.
         """
         self.checks = ()
         generation = await self._read_generation() if len(self.schedules) < len(self._declared) else ""
@@ -199,8 +200,8 @@ class Declarations:
         if not isinstance(declaration, Schedule):
             task_key = _task_key(self._queue, declaration.lane)
             await conn.command("SET", task_key, declaration.task, "EX", DECLARATION_TTL_S)
-        # Workers of different releases compare this text, so every release must store the same text for the same
-        # setting. Do not reword a declaration's `__str__`.
+        # `setting` is stored on the server, where workers of other emq releases compare it with their own text. Every
+        # release must therefore produce the same text for the same setting. Do not reword a declaration's `__str__`.
         #
         # If two workers declare different settings under one name, the one that started last wins, and the other
         # stops renewing. If they kept overwriting each other, a repeat's next due time would be reset each time.

@@ -1,4 +1,4 @@
-"""Enqueue jobs, singly or in batches. Each gets a verdict, and enqueueing its id again changes nothing."""
+"""Enqueue jobs, singly or in batches. Each job gets a verdict, and enqueueing the same id again changes nothing."""
 
 from __future__ import annotations
 
@@ -68,8 +68,8 @@ class Enqueueing(QueueBase):
         This is idempotent: enqueueing an existing id changes nothing and is reported as a duplicate.
 
         If you pass a ``key``, only one job can hold that key at a time, and the result includes that job's id. You may
-        then omit the id: ``await queue.enqueue("…", key="invoice:42")``. Pass an id if retrying the enqueue must not
-        run a completed job again.
+        then omit the id: ``await queue.enqueue("…", key="invoice:42")``. However, the key is free again once its job
+        has completed, so retrying such a call can run the job a second time. Pass an id to prevent that.
 
         Args:
             key: a deduplication key. The key is released when its job is completed, dead-lettered, cancelled or
@@ -78,8 +78,8 @@ class Enqueueing(QueueBase):
                 sooner.
             debounce_ms: debounce by key. The new payload replaces that of the waiting job, which becomes due once
                 this many milliseconds pass without another enqueue. If the job is already running, a new job starts
-                after it ends. If the payload went to a waiting job, the id that you passed refers to that job in
-                ``result`` and ``admin.state`` for the next ``remember_ms``.
+                after it ends. If the payload went to a waiting job, the id that you passed becomes an alias of that
+                job for ``remember_ms`` milliseconds, which you can pass to ``result`` and ``admin.state``.
 
         Raises:
             ServerRefused: the job was refused; ``code`` is one of the :class:`emq.Refused` codes.

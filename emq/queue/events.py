@@ -1,8 +1,8 @@
 """Publish and subscribe to job events on ``emq:{q}:events``.
 
-Delivery is at most once. The client that made a transition publishes its event after the server has confirmed it.
-Events are not stored, so a subscriber that is disconnected misses them. Read the queue or a database for anything that
-must not be missed.
+Delivery is at most once. The client that changes a job's state publishes the event, after the server has confirmed the
+change. Events are not stored, so a subscriber that is disconnected misses them. Read the queue or a database for
+anything that must not be missed.
 """
 
 from __future__ import annotations
@@ -33,8 +33,9 @@ class Event:
     """A job event.
 
     Attributes:
-        name: ``completed``, ``failed``, ``delayed``, ``cancelled``, ``progress``, or a custom name. ``failed`` refers
-            to one attempt, and its ``outcome`` field is ``scheduled`` or ``dead``.
+        name: ``completed``, ``failed``, ``delayed``, ``cancelled``, ``progress``, or a custom name. ``failed`` is
+            published for each failed attempt. Its ``outcome`` field is ``scheduled`` if the job will be retried, or
+            ``dead`` if it will not.
         job: the JOB id.
         fields: any further fields, as text.
     """
@@ -107,7 +108,7 @@ class Events:
             )
 
     async def heard(self) -> bool:
-        """Return whether the queue's server has a subscriber. If that cannot be determined, return true."""
+        """Return whether any client of the queue's server subscribes to these events. If in doubt, return true."""
         try:
             # In a cluster, commands are routed by key, and PUBSUB has none. The EXISTS command is there only to route
             # the pipeline to the queue's server.
@@ -159,13 +160,15 @@ class Events:
 
 MAX_BUFFERED_EVENTS = 10_000
 FLUSH_INTERVAL_S = 0.01
-"""The pause between flushes. Each flush checks for subscribers, which costs as much as settling twenty jobs."""
+"""The pause between flushes of the event buffer, during which more events collect. Frequent flushes would be expensive,
+because each one checks for subscribers, and that check costs as much as settling twenty jobs.
+"""
 
 
 class EventPublisher:
     """Publishes a worker's job outcomes in the background, if there is a subscriber.
 
-    It never delays a settlement. When its buffer is full, the oldest events are dropped.
+    Settling a job never waits for its event to be published. When the buffer is full, the oldest events are dropped.
 
     Args:
         events: the queue's events.

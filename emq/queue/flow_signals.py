@@ -1,8 +1,8 @@
 """A queue's pending flow signals: results for parent jobs, and cancellations for child jobs.
 
-A signal is appended to a list in the same atomic step that settles the job, and is removed after the destination
-queue has accepted it. After a crash in between, the signal is sent again, which is safe because delivery is
-idempotent.
+The script that ends a job appends the signal to a list in the job's own queue, in the same atomic step. The signal is
+removed from that list after the destination queue has accepted it. If the sender crashes before removing the signal,
+it is sent again, which is safe because delivery is idempotent.
 """
 
 from __future__ import annotations
@@ -43,13 +43,13 @@ _FAILURE_PREFIX = b"\0fail\0"
 
 
 class Signal(NamedTuple):
-    """A list entry: the outcome of a child, or its cancellation.
+    """One signal. It reports a child's outcome to its parent, or asks for a child to be cancelled.
 
     Attributes:
         queue: the destination.
         policy: ``fp`` (fail the parent) or ``id`` (ignore) for a child that did not succeed; otherwise empty.
-        text: the child's result or its reason for failing. For a cancellation, it is the ``remember_ms`` for which
-            the child's id stays reserved.
+        text: the child's result or its reason for failing. For a cancellation, it is the number of milliseconds for
+            which the cancelled child's id stays reserved.
     """
 
     queue: str
@@ -95,8 +95,9 @@ class FlowSignals:
     Args:
         conn: an open connector.
         queue: the queue's name.
-        max_wait_s: seconds to wait for a parent queue. A slower delivery continues in the background, and its queue
-            is skipped until it ends. By default every delivery is awaited.
+        max_wait_s: seconds to wait for a parent's queue to accept signals. A slower delivery continues in the
+            background, and no more signals are sent to that queue until the delivery ends. By default, there is no
+            time limit.
 
     Attributes:
         blocked: the parent queues that failed or were too slow in the last call of :meth:`deliver`.
@@ -124,7 +125,8 @@ class FlowSignals:
     async def deliver(self, limit: int) -> int:
         """Deliver up to roughly ``limit`` signals, one page at a time, and return the number delivered.
 
-        Signals for an unavailable queue stay in the list and are not counted. Undeliverable signals are quarantined.
+        Signals for an unavailable queue stay in the list and are not counted. A signal that is malformed or permanently
+        refused is quarantined, that is, moved to a separate list for inspection.
 
         Raises:
             EmqError: some outcomes could not be delivered; the error explains why. All other outcomes were delivered.
@@ -213,7 +215,7 @@ class FlowSignals:
         return _Receipt(len(delivered_signals), len(delivered_signals) + len(poison_signals), refusal)
 
     async def _remove(self, delivered_signals: Sequence[bytes], poison_signals: Sequence[bytes]) -> None:
-        """Remove signals from the list. Undeliverable ones are quarantined first, so a crash loses nothing."""
+        """Remove signals from the list. First copy the undeliverable ones to quarantine, so a crash loses none."""
         k = self._keys
         quarantine_commands: list[tuple[Word, ...]] = []
         for raw in poison_signals:
@@ -235,7 +237,7 @@ class FlowSignals:
 class CancelSignals(FlowSignals):
     """Delivers pending cancellations to the descendants of a queue's cancelled jobs.
 
-    These signals have their own list, because EchoMQ would read them as results if they were in the main list.
+    Cancellations have a list of their own. EchoMQ also reads the list of results, and would mistake them for results.
     """
 
     _script = "flow_cancel"
@@ -269,7 +271,7 @@ async def finish_cancellations(conn: Connector, queue: str) -> None:
 
 
 async def deliver_signals(conn: Connector, queue: str) -> None:
-    """Deliver everything in both signal lists of a queue."""
+    """Deliver all of a queue's pending signals: first the outcomes for parents, then the cancellations."""
     async with contextlib.aclosing(FlowSignals(conn, queue)) as signals:
         await signals.deliver(sys.maxsize)
     await finish_cancellations(conn, queue)

@@ -131,15 +131,16 @@ class Flows:
     async def enqueue_many(self, flows: Iterable[Flow]) -> list[Verdict]:
         """Enqueue flows independently of each other. Resending a flow does not restart any of its jobs.
 
-        A flow of up to 200 jobs and 1 MiB in this queue is enqueued atomically. Larger flows, and flows that span
-        queues, are sent in steps with the parents first. If such a call is interrupted or partly refused, repeat it;
-        otherwise, the parents keep waiting.
+        A flow is enqueued atomically if all its jobs are in this queue, and it has at most 200 jobs and 1 MiB of
+        payloads. Any other flow is sent in steps, with the parents first. If such a call is interrupted or partly
+        refused, repeat it; otherwise, the parents keep waiting for children that were never enqueued.
 
         Returns:
             A verdict per flow, in input order: ``ENQUEUED``, ``DUPLICATE`` (its root job already exists) or
-            ``Refused(code, message)``. The codes are those of :meth:`emq.Queue.enqueue_many`, and ``children`` for
-            a flow with no children, a repeated id, or the id of an unrelated job. ``size`` is also returned for a flow
-            with more than 5,000 levels or 1,000,000 jobs; no part of such a flow is sent.
+            ``Refused(code, message)``. The codes of :meth:`emq.Queue.enqueue_many` apply here too. In addition, the
+            code is ``children`` if a flow has no children, uses an id twice, or uses the id of an existing job outside
+            the flow. It is ``size`` if a flow has more than 5,000 levels or 1,000,000 jobs; no part of such a flow is
+            sent.
 
         Raises:
             EmptyPipeline: ``flows`` is empty.
@@ -201,7 +202,8 @@ class Flows:
         """Deliver the outcomes of this queue's children to parents in other queues, and return the number delivered.
 
         This method also finishes interrupted cancellations, and is idempotent. Workers call it automatically. A program
-        that settles jobs without a worker must call it, as well as :meth:`emq.Queue.reap` and ``promote``.
+        that settles jobs without a worker must call it itself, and must also call :meth:`emq.Queue.reap` and
+        ``promote``.
 
         Raises:
             EmqError: some outcomes could not be delivered; the error explains why. All other outcomes were delivered.
@@ -249,7 +251,7 @@ def read_children(
     child_results: Mapping[str, bytes], ignored_errors: Mapping[str, bytes], fatal_errors: Mapping[str, bytes]
 ) -> Children:
     """Build the results and failures of a parent's children from the three hashes named in `CHILD_OUTCOMES`."""
-    # For a child without a result, EchoMQ stores the child's id as the value.
+    # If a child returned no result, EchoMQ stores the child's id in place of one. Report that as an empty result.
     results = {
         child: b"" if child_results[child] == child.encode() else child_results[child]
         for child in sorted(child_results)
@@ -309,7 +311,8 @@ class _Call:
     def next_jobs(self, reply: Reply) -> list[_Job]:
         """Return the jobs to send in the next round.
 
-        If this call sent a parent without its children, those are the children that have not finished yet.
+        If this call sent a parent without its children, return the children. If the flow is being resent, the reply
+        lists the children that have already finished, and those are left out.
         """
         children = self.jobs[0].children
         if len(self.jobs) > 1 or reply is None or reply == 0 or isinstance(reply, ServerError):

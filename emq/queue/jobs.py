@@ -102,7 +102,7 @@ class Queue(Enqueueing):
 
         Return ``None`` if no job is pending or the queue is paused.
 
-        Ids whose job data is missing are dropped and counted in ``metrics:dropped``.
+        If a pending id has no stored job, the id is dropped, and counted in the queue's ``metrics:dropped`` key.
 
         Raises:
             MalformedArgument: a number is out of range; nothing was sent.
@@ -197,7 +197,7 @@ class Queue(Enqueueing):
 
 
 Jobs = Queue
-"""``emq.Jobs(conn, "mail")`` is ``conn.queue("mail")``."""
+"""An alias of `Queue`: ``emq.Jobs(conn, "mail")`` is equivalent to ``conn.queue("mail")``."""
 
 
 Item = TypeVar("Item")

@@ -253,9 +253,10 @@ class Lanes(QueueBase):
         return await self._schedule(id, payload, "in", as_ms(delay_ms, "delay_ms"), group)
 
     async def claim(self, *, lease_ms: Milliseconds = 30_000) -> Claim | None:
-        """Claim the oldest job of the next lane. Return ``None`` if no lane can be served or the queue is paused.
+        """Claim the oldest job of the lane whose turn it is.
 
-        A lane with weight *n* is served for *n* consecutive claims.
+        Return ``None`` if no lane can be served or the queue is paused. A lane with weight *n* is served for *n*
+        consecutive claims.
 
         Raises:
             MalformedArgument: a number is out of range; nothing was sent.
@@ -332,16 +333,18 @@ class Lanes(QueueBase):
 
         Args:
             first: ``priority`` is short for ``first="pending", ranks="PRI"``.
-            review: count an expired lease as an attempt only if the job ran alone in its process, and return jobs whose
-                leases expired as :class:`emq.results.Suspect` objects. The caller must :meth:`isolate` each suspect;
+            review: count an expired lease as an attempt only if the job ran alone in its process, because otherwise
+                another job may have crashed the worker. A job whose earlier lease expired is returned as a
+                :class:`emq.results.Suspect`. The caller must pass each suspect to :meth:`isolate` and run it alone;
                 otherwise, a job that crashes its workers is retried forever.
             max_bytes: take at most this many bytes of payload from lanes, and as many from the other jobs. The first
                 job of each kind is claimed whatever its size.
-            vacates: if a job in a lane is cancelled while it is claimed, keep its place in the lane until the caller
-                calls :meth:`vacate` or the lease expires. This implies ``review``.
-            marks: the caller promises to pass each job with a single attempt to :meth:`mark_started` before running
-                it. If a lease expires without that mark, the job has not run, and is not dead-lettered. This implies
-                ``vacates``.
+            vacates: if a job in a lane is cancelled while it is claimed, keep counting it against the lane's limit,
+                because its handler may still be running. It stops counting when the caller calls :meth:`vacate` or
+                the lease expires. This implies ``review``.
+            marks: the caller promises to call :meth:`mark_started` before it runs a job that is limited to one attempt.
+                If such a job's lease expires before that call, the job cannot have run, so it is not dead-lettered.
+                This implies ``vacates``.
             ranks: the namespace of the lanes that represent priorities. The jobs of the lane ``emq.group(ranks, n)``
                 are claimed before those of any lower n, where n runs from 100 to -100. All other jobs rank as 0.
             _generation: used only by emq's own worker. The claim is refused if the server has lost the limits that
@@ -476,17 +479,18 @@ class Lanes(QueueBase):
         return limit - remaining
 
     async def recount(self, *, apply: bool = True) -> int:
-        """Rebuild the round-robin ring, the in-flight counts and the list of waiting parents from the stored jobs.
+        """Rebuild the queue's bookkeeping from the stored jobs.
 
-        Use this method after another client or an operator has changed the queue's keys. It scans the server's keys,
-        5,000 keys per step.
+        That bookkeeping is the ring (the list of lanes that take turns), each lane's count of jobs in flight, and the
+        list of parents that wait for their children. Use this method after another client or an operator has changed
+        the queue's keys. It scans the server's keys, 5,000 keys per step.
 
         Args:
             apply: correct the problems. If false, only count them.
 
         Returns:
-            The number of problems: lanes missing from the ring, wrong in-flight counts, parents that no longer wait,
-            and children that ended without notifying their parent.
+            The number of problems: lanes missing from the ring, wrong in-flight counts, parents that are listed as
+            waiting but no longer wait, and children that ended without notifying their parent.
 
         Raises:
             WrongState: more than 10,000 jobs are in flight; nothing was done.
@@ -524,7 +528,7 @@ class Lanes(QueueBase):
         return sorted(group.decode() for group in members)
 
     async def groups(self) -> list[str]:
-        """Return every group that may have a waiting job. Groups in the round-robin ring come first, in ring order."""
+        """Return every group that may have a waiting job. Those that can be served come first, in order of turn."""
         k = self._keys
         # No single key is guaranteed to list every lane, so combine the groups from all of these keys.
         commands = (

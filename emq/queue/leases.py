@@ -24,13 +24,13 @@ class Leases(QueueCore):
         """Extend the leases of several jobs to one deadline, and return the ids that were not extended.
 
         Args:
-            held: any number of claims, or (job id, fencing token) pairs. Each native call extends up to 1,000 leases,
-                and each script call up to 350.
+            held: any number of claims, or (job id, fencing token) pairs. They are sent in calls of up to 350 leases,
+                or up to 1,000 if the server has emq's native commands.
             lease_ms: the new deadline, in milliseconds from now; at least 1.
 
         Returns:
-            The ids of jobs that are gone, stale or no longer active, in input order and including duplicates. A job
-                whose key has the wrong type counts as gone.
+            The ids of the jobs that no longer exist, are no longer active, or were given with an outdated token. The
+                ids are in input order, including duplicates. A job whose key has the wrong type counts as missing.
 
         Raises:
             MalformedId, MalformedArgument: an argument is invalid; nothing was sent.
@@ -89,7 +89,9 @@ class Leases(QueueCore):
         return checkpoint
 
     async def mark_started(self, held: Iterable[tuple[str, int] | Held]) -> list[str]:
-        """Record that jobs claimed with ``marks`` are about to run. Return the ids of those that are still held.
+        """Record that claimed jobs are about to run. Return the ids of those that the caller still holds.
+
+        Use this for jobs that were claimed with the ``marks`` option of :meth:`emq.Lanes.claim_any_and_look`.
 
         Raises:
             EmptyPipeline, ServerRefused, NotSent, Uncertain: the call failed. It is safe to retry the call.
@@ -102,7 +104,9 @@ class Leases(QueueCore):
         return list(compress(ids, answers))
 
     async def isolate(self, id: str, token: int) -> None:
-        """Record that a claimed job will run alone in its process, so that a lease expiry counts as a failure.
+        """Record that a claimed job will run alone in its process.
+
+        If the lease then expires, no other job can have crashed the worker, so the expiry counts as a failed attempt.
 
         Raises:
             Gone, Stale, NotActive, MalformedId, ServerRefused, NotSent, Uncertain: as for :meth:`extend_lock`.
@@ -116,8 +120,8 @@ class Leases(QueueCore):
     async def reap(self, limit: int = 100) -> int:
         """Requeue up to ``limit`` jobs whose leases have expired, and return the number requeued.
 
-        Each expiry is counted in the job's ``lapses`` field. The lease can no longer be extended, but its token can
-        still settle the job until the next claim.
+        Each expiry is counted in the job's ``lapses`` field. The worker that held the job can no longer extend the
+        lease, but it can still settle the job with its token until the job is claimed again.
 
         Raises:
             MalformedArgument: ``limit`` is invalid; nothing was sent.

@@ -24,7 +24,9 @@ the job has run and the server has forgotten its id, and would then run the task
 """
 
 Answers: TypeAlias = tuple[Sequence[Verdict], Sequence[str]]
-"""The verdict of each job, and the id of the job that will run for it."""
+"""Two parallel sequences: the verdict of each job that was sent, and the id of the job that will run. That id is the
+sent job's own, unless another job already holds its deduplication key.
+"""
 
 
 class Outgoing(NamedTuple):
@@ -40,7 +42,7 @@ class Outgoing(NamedTuple):
 class Batch(NamedTuple):
     """The fields of several `Outgoing` jobs, stored as columns.
 
-    Creating an object for each job would take a fifth more CPU time.
+    Columns are used because creating an `Outgoing` object for each job would take a fifth more CPU time.
     """
 
     queues: Sequence[str]
@@ -72,7 +74,8 @@ async def send_one(
 async def send_batch(conn: Connector, batch: Batch, remember_ms: int | None = None) -> Answers:
     """Enqueue jobs of any queues and options in as few requests as possible, and return their answers in order.
 
-    ``remember_ms`` is how long the id of a debounced job stays taken, by default the connector's setting.
+    If debouncing passes a job's payload to another job, the first job's id stays reserved for ``remember_ms``. The
+    default is the connector's setting.
 
     Raises:
         NotSent: nothing was sent.
@@ -103,8 +106,8 @@ async def resending(
 ) -> Answers:
     """Send jobs, and send them once more if the reply is lost.
 
-    The first error is raised if the resend fails too, or if it is so late that it could run a job with a single
-    attempt twice.
+    If the resend fails too, the error of the first send is raised. That error is also raised, without a resend, if a
+    job is limited to one attempt and `RESEND_WITHIN_S` has passed, because a resend could then run the job twice.
     """
     sent_at = now()
     try:
@@ -123,7 +126,8 @@ async def resending(
             if isinstance(verdict, Refused) and (verdict.transient or len(ids) == 1):
                 first_error.add_note(f"Resending failed: {verdict.code} {verdict.message}")
                 raise
-    # The resend reports a job as a duplicate if the first send enqueued it. To the caller, that job is new.
+    # The resend reports a job as a duplicate if the first send enqueued it. The caller made only one call, so report
+    # that job as enqueued.
     answers = zip(verdicts, holders, ids, strict=True)
     return [
         ENQUEUED if (verdict, holder) == (DUPLICATE, id) else verdict for verdict, holder, id in answers

@@ -10,8 +10,9 @@ MAX_PRIORITY = 100
 
 DJANGO_RANKS = "PRI"
 APP_RANKS = "PRY"
-"""The namespaces of the priority lanes for Django's tasks and for an app's tasks. They differ because an app that was
-written for emq 0.4.0 may have its own lanes named PRI, which must keep taking turns instead of becoming priorities.
+"""The namespaces (id prefixes) of the priority lanes, for Django's tasks and for the tasks of an `emq.App`. An app
+cannot use PRI too, because one that was written for emq 0.4.0 may already use that prefix for ordinary lanes. Those
+lanes must still be served round-robin, and not by priority.
 """
 
 

@@ -38,7 +38,7 @@ class Orphan:
 async def repair_orphans(
     conn: Connector, keys: Keyspace, apply: bool, progress: Progress | None
 ) -> list[Orphan]:
-    """Return a queue's orphaned jobs, sorted by id. If ``apply`` is true, also return them to the queue."""
+    """Return a queue's orphaned jobs, sorted by id. If ``apply`` is true, also put them back in the queue."""
     # The orphans are keyed by id, because SCAN may return a key twice.
     orphans: dict[str, Orphan] = {}
     args = (SCAN_COUNT, "apply" if apply else "")
@@ -54,7 +54,8 @@ async def repair_orphans(
 async def repair_lanes(conn: Connector, keys: Keyspace, apply: bool) -> int:
     """Return the number of lane problems, and correct them if ``apply`` is true.
 
-    Call it before :func:`repair_orphans`: an orphan that was active may still count against its lane's limit.
+    Call this function before :func:`repair_orphans`. An orphan that was active may still be counted as in flight in its
+    lane. Until that count is corrected, the lane's limit can keep the requeued orphan from being claimed.
     """
     try:
         return await Lanes(conn, keys.queue).recount(apply=apply)

@@ -1,7 +1,8 @@
-"""A worker's copies of its queue's repeats, from which it restores them if the server loses its data.
+"""Keeps copies of a queue's repeats in a worker's memory, and restores the repeats if the server loses its data.
 
-A missing repeat may have been cancelled, so its absence proves nothing. The evidence is a random value in a key that
-no command of emq deletes: if that value changes, the server has lost its data.
+A repeat that is missing from the server may simply have been cancelled, so its absence does not prove a loss of data.
+To detect a loss, workers store a random value, called the generation, in a key that emq never deletes. A worker that
+finds the key missing stores a new value. So if the generation has changed, the server has lost its data.
 """
 
 from __future__ import annotations
@@ -23,19 +24,21 @@ GENERATION_KEY = SHARED_BASE + "generation"
 
 MAX_REPEATS = 1_000
 MAX_BYTES = 4 << 20
-"""A worker copies at most this many repeats of a queue, soonest first, and this many bytes of their payloads."""
+"""A worker copies at most `MAX_REPEATS` repeats of a queue, and at most `MAX_BYTES` bytes of their payloads in total.
+It prefers the repeats that are due soonest.
+"""
 
 _REPEATS_PER_S = 50
 _BYTES_PER_S = 100_000
 
 _CLOCK_SLACK_S = 1.0
-"""How far this process's clock may drift from the server's between two syncs."""
+"""`take_due` treats a repeat as due this much early, in case this process's clock has drifted from the server's."""
 
 log: logging.Logger = logging.getLogger("emq.repeats")
 
 
 class RepeatCopies:
-    """The repeats of one queue as they were last read, whichever process registered them."""
+    """Copies of one queue's repeats as last read from the server, including those that other processes registered."""
 
     def __init__(self, conn: Connector, queue: str) -> None:
         self._conn = conn
@@ -51,14 +54,19 @@ class RepeatCopies:
 
     @property
     def interval_s(self) -> float:
-        """The time to leave between calls of :meth:`sync`, so that many repeats do not load the server; 0 if none."""
+        """The minimum time between calls of :meth:`sync`, in seconds.
+
+        It grows with the number and size of the repeats, so that reading them does not overload the server. It is 0 if
+        the queue has no repeats.
+        """
         payload_bytes = sum(len(repeat.payload) for repeat in self._copies.values())
         return len(self._copies) / _REPEATS_PER_S + payload_bytes / _BYTES_PER_S
 
     def take_due(self) -> bool:
-        """Return whether a copy has fallen due, so that a worker may have fired it. This is true once for each sync.
+        """Return whether the due time of a copied repeat has arrived. Return true at most once after each :meth:`sync`.
 
-        Restoring such a copy would fire its occurrence again, so the caller should sync soon.
+        A worker may then have fired the repeat, while the copy still has the old due time. Restoring that copy would
+        fire the same occurrence again, so the caller should call :meth:`sync` soon.
         """
         if time.monotonic() < self._due_at - _CLOCK_SLACK_S:
             return False
@@ -71,8 +79,8 @@ class RepeatCopies:
         Raises:
             ServerRefused, NotSent, Uncertain: the copies are unchanged, and the call can be repeated.
         """
-        # Read the repeats before the generation key. If the server loses its data just before the repeats are read, the
-        # changed generation then reveals it, and the empty result does not replace the copies.
+        # Read the repeats first and the generation second. In the opposite order, the server could lose its data
+        # between the two reads. The generation would look unchanged, and the empty result would replace the copies.
         current = await self._read()
         if not current and not self._copies:
             return
@@ -89,7 +97,11 @@ class RepeatCopies:
         self._note_due_times(now_ms)
 
     def _note_due_times(self, now_ms: int) -> None:
-        """A time that was overdue at the previous sync too is left out, because no worker may be able to fire it."""
+        """Record when the first copied repeat will be due, for :meth:`take_due`.
+
+        A due time that had already passed at the previous sync is ignored. It may belong to a repeat that no worker can
+        fire. Such a repeat stays due forever, and would make :meth:`take_due` ask for one sync after another.
+        """
         times = {(name, repeat.next_ms) for name, repeat in self._copies.items()}
         soonest_ms = min((due_ms for _, due_ms in times - self._overdue), default=math.inf)
         self._due_at = time.monotonic() + (soonest_ms - now_ms) / 1_000
@@ -121,7 +133,7 @@ class RepeatCopies:
         }
 
     async def _that_fit(self, names: list[bytes]) -> list[bytes]:
-        """Return the repeats whose payloads fit in `MAX_BYTES` together."""
+        """Return ``names``, leaving out each repeat whose payload would take the total size above `MAX_BYTES`."""
         sizes = await self._conn.pipeline([("HSTRLEN", self._record(name), "template") for name in names])
         fitting_names, bytes_left = [], MAX_BYTES
         for name, reply in zip(names, sizes, strict=True):
@@ -131,7 +143,11 @@ class RepeatCopies:
         return fitting_names
 
     async def _restore(self) -> None:
-        """Register each repeat again. If a task has already declared one, restore only its next time."""
+        """Register each copied repeat on the server again.
+
+        A worker may already have registered the repeat of a periodic task again since the loss. Such a repeat keeps its
+        settings, and only its next due time is restored.
+        """
         calls = []
         for name, repeat in self._copies.items():
             schedule = ("every_ms", repeat.every_ms) if repeat.every_ms else ("cron", repeat.cron)

@@ -44,8 +44,8 @@ class Repeat:
         next_ms: its next due time, in Unix milliseconds by the server's clock. The time is in the past if the repeat is
             due but has not fired yet.
         every_ms: its interval, or 0 for a cron repeat.
-        cron: its expression followed by its time zone, or empty for an interval.
-        group: the lane of its jobs, or empty.
+        cron: its cron expression followed by its time zone, or an empty string if it runs at an interval.
+        group: the lane of its jobs, or an empty string if they have no lane.
         overlap: whether an occurrence is enqueued while the previous job is unfinished.
     """
 
@@ -84,7 +84,7 @@ class Repeats:
     """The repeats of one queue. Its workers fire them by the server's clock, once per occurrence.
 
     Occurrences that were missed while no worker was running are combined into a single job. If the server loses its
-    data, running workers restore the repeats. Every method except ``run`` is safe to repeat. The methods raise
+    data, running workers restore the repeats. Every method except ``run`` is safe to retry. The methods raise
     ``ServerRefused`` for a server error, and ``NotSent`` or ``Uncertain`` if the connection fails.
 
     Args:
@@ -114,8 +114,8 @@ class Repeats:
     ) -> bool:
         """Enqueue ``payload`` at a fixed interval, starting one interval from now.
 
-        Call this method each time the program starts. An existing repeat keeps its next due time and is updated with
-        the new arguments.
+        Call this method each time the program starts. If a repeat with this name exists, it is updated with the new
+        arguments. It keeps its next due time, unless its interval has changed.
 
         Args:
             name: identifies the repeat within the queue.
@@ -148,7 +148,7 @@ class Repeats:
         """Enqueue ``payload`` on a cron schedule. This requires the ``cronsim`` package.
 
         When clocks go forward for daylight saving time, an occurrence in the skipped period fires immediately after the
-        change. When clocks go back, an expression with a fixed hour fires once.
+        change. When clocks go back and an hour occurs twice, an expression that names that hour fires only once.
 
         Args:
             name, payload, group, overlap: as for :meth:`every`.
@@ -206,9 +206,12 @@ class Repeats:
     async def schedule(self) -> list[tuple[bytes, int]]:
         """Return the name and next due time of every repeat, soonest first, without reading any payload."""
         times: dict[bytes, int] = {}
-        for index in (self._keys.cron, self._keys.repeat):  # an interval overrides a stale cron entry
+        # If EchoMQ replaces a cron repeat with an interval, it leaves the name in the cron set. The set of intervals is
+        # read last, so that its due time overwrites the stale one.
+        for index in (self._keys.cron, self._keys.repeat):
             cursor = None
-            while cursor != b"0":  # use ZSCAN: paging by rank could miss a repeat that fires between pages
+            # Firing a repeat changes the order of the set, so paging by rank could miss a repeat. ZSCAN does not.
+            while cursor != b"0":
                 cursor, entries = await self._conn.command("ZSCAN", index, cursor or 0, "COUNT", PAGE_SIZE)
                 times |= parse_scores(entries)
         return sorted(times.items(), key=lambda entry: (entry[1], entry[0]))
@@ -219,8 +222,8 @@ class Repeats:
         A repeat that cannot be fired is logged once and does not affect the others.
 
         Returns:
-            The number of due repeats, excluding any that could not be fired, but including those that were skipped or
-                fired by another caller.
+            The number of repeats that were due, not counting those that could not be fired. A repeat also counts if
+                another caller fired it first, or if it was skipped because of ``overlap=False``.
 
         Source: lua/repeat_fire.lua
         """
@@ -261,7 +264,7 @@ class Repeats:
             )
 
     def _warn_once(self, name: bytes, error: EmqError) -> None:
-        """Warn once about a repeat that cannot be fired. It stays due, so the same error recurs on every tick."""
+        """Warn only once about a repeat that cannot be fired. The repeat stays due, so the error keeps recurring."""
         if name not in self._warned_names:
             self._warned_names.add(name)
             log.warning(
@@ -308,7 +311,9 @@ class Repeats:
 
 
 _Entry: TypeAlias = tuple[bytes, int, Reply]
-"""A repeat's name, next due time and HMGET reply: ``None`` values if it was cancelled, or a WRONGTYPE error."""
+"""A repeat's name, its next due time, and the HMGET reply with its settings. Every value in the reply is ``None`` if
+the repeat was cancelled. The reply is a WRONGTYPE error if the repeat's key is not a hash.
+"""
 
 
 def read_repeat(name: bytes, next_ms: int, record: Sequence[bytes | None]) -> Repeat:
@@ -326,7 +331,7 @@ def read_repeat(name: bytes, next_ms: int, record: Sequence[bytes | None]) -> Re
 
 
 def require_cron(expression: object, tz: str) -> None:
-    """Raise what `Repeats.cron` would for an invalid schedule, without contacting a server."""
+    """Check a cron schedule without contacting a server. If it is invalid, raise the same error as `Repeats.cron`."""
     if not isinstance(expression, str):
         raise MalformedArgument(f"cron must be an expression such as '0 3 * * *', not {expression!r:.60}")
     require_length(expression, REPEAT_CHARS, "a cron expression")

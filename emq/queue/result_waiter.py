@@ -1,4 +1,4 @@
-"""Wait for the results of jobs, with one subscription per queue for all waiters."""
+"""Wait for the results of jobs. All callers that wait on one queue share one subscription to its events."""
 
 from __future__ import annotations
 
@@ -46,9 +46,9 @@ class ResultWaiter:
         return result
 
     async def _read_result(self, id: str) -> tuple[str, bytes | None]:
-        """Return the id of the job that runs the payload of ``id``, and its result, or ``None`` if it has not ended.
+        """Return a job's id and its result. The result is ``None`` if the job has not ended.
 
-        The two ids differ if debouncing passed the payload on to a waiting job.
+        If debouncing passed the payload of ``id`` on to another job, return the id and the result of that other job.
         """
         row, fields = self._keys.job(id), ("state", "result", "last_error", "folded_into", "linger")
         state, result, error, folded_into, linger_ms = await self._conn.command("HMGET", row, *fields)

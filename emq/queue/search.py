@@ -29,7 +29,7 @@ STEP_JOBS = 250
 STEP_SETS = 100
 
 MAX_GROUPS = 10_000
-"""The maximum number of tasks, and of kinds of error, that `Search.dead_groups` counts. Further ones are left out."""
+"""`Search.dead_groups` counts at most this many tasks, and this many kinds of error. It leaves out any others."""
 
 ListedState: TypeAlias = Literal["pending", "active", "scheduled", "dead", "parents"]
 
@@ -47,10 +47,10 @@ _CODE = re.compile(
 
 
 def error_kind(reason: str) -> str:
-    """Return an error without the values that differ between jobs: numbers, ids, addresses, paths and quoted text.
+    """Return an error message without the values that differ between jobs.
 
-    Errors that have the same cause then compare as equal. Status, error and exit codes are kept, because they
-    distinguish one cause from another.
+    Those values are numbers, ids, addresses, paths and quoted text. Without them, errors that have the same cause
+    compare as equal. Status, error and exit codes are kept, because they distinguish one cause from another.
     """
     head = reason[:_KIND_CHARS]
     codes = [*_CODE.finditer(head)]
@@ -140,7 +140,7 @@ class Search:
         ]
 
     async def each_label(self, ids: Sequence[str]) -> AsyncIterator[Label]:
-        """Like :meth:`labels`, but read one step at a time."""
+        """Like :meth:`labels`, but yield the labels, and read only `STEP_JOBS` jobs at a time."""
         for start in range(0, len(ids), STEP_JOBS):
             for job in await self.labels(ids[start : start + STEP_JOBS]):
                 yield job
@@ -173,8 +173,8 @@ class Search:
             return await admin.browse_ids(state, limit, before=before)
         found: dict[str, int | None] = {}
         before = before and gate(before)
-        # Pending jobs are spread over lanes, and each page of `Admin.browse_ids` reads every lane. Reading all their
-        # ids once is cheaper.
+        # Pending jobs are spread over lanes, so `Admin.browse_ids` reads every lane again for each page. It is cheaper
+        # to read the ids of all pending jobs once.
         if state == "pending":
             ids = [id for id in await self.waiting_ids() if not before or id < before]
             async for job in self.each_label(sorted(ids, reverse=True)):
@@ -201,8 +201,8 @@ class Search:
     async def dead_ids(self, selection: Selection | None = None, after: str = "") -> AsyncIterator[list[str]]:
         """Yield pages of the ids of matching dead letters, oldest first.
 
-        The search stops at the id that was the newest when it began, so that jobs which keep failing cannot prolong
-        it.
+        The search stops at the dead letter that was the newest when the search began. Otherwise, it might never end
+        while new jobs keep failing.
         """
         letters = self._queue.dead_letters
         newest = max(await letters.ids(newest=True), default="")

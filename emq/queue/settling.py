@@ -25,16 +25,16 @@ TRACEBACK_LENGTH = 4_000
 """The maximum number of characters that are stored from the end of a traceback."""
 
 MIN_KEPT_ID_MS = 60_000
-"""The minimum time for which the id of a completed task with a single attempt stays reserved. `enqueue` may resend
-the job after a lost reply, and the resend must be recognized as a duplicate.
+"""If a task is limited to one attempt, the id of its completed job stays reserved for at least this long. `enqueue` may
+resend the job after a lost reply. The server must recognize that as a duplicate, or the task would run twice.
 """
 
 
 async def is_lingering(conn: Connector, row: str, linger_ms: bytes | None) -> bool:
     """Return whether a completed job's record is being kept only to reserve its id.
 
-    That is so during the last ``linger_ms`` of the record's lifetime, which is the value of its ``linger`` field. The
-    result has expired by then, so readers must treat the job as absent.
+    ``linger_ms`` is the value of the record's ``linger`` field. During the last ``linger_ms`` milliseconds before the
+    record expires, the job's result counts as expired, so readers must treat the job as absent.
     """
     return linger_ms is not None and await conn.command("PTTL", row) <= int(linger_ms)
 
@@ -163,14 +163,15 @@ class Settling(QueueCore):
         wait_ms: Milliseconds | None = None,
         reason: str = "",
     ) -> bool:
-        """Like :meth:`delay`, for a job that has not started: its claim no longer counts against the rate limit.
+        """Like :meth:`delay`, but for a job that has not started. Its claim no longer counts against the rate limit.
 
         Args:
-            wait_ms: how long the job may be deferred in total. Its delays then grow, up to five minutes each.
-            reason: with ``wait_ms``, stored as the job's last error.
+            wait_ms: how long the job may be deferred in total, over all calls. If this is given, the delays grow
+                beyond ``delay_ms`` as the job is deferred again and again, up to five minutes each.
+            reason: a text that is stored as the job's last error, if ``wait_ms`` is given.
 
         Returns:
-            False, with the job still claimed, if it has already waited for ``wait_ms``.
+            Whether the job was deferred. If it has already waited for ``wait_ms``, it is not, and stays claimed.
 
         Source: lua/delay.lua
         """
@@ -181,7 +182,8 @@ class Settling(QueueCore):
     async def vacate(self, held: Iterable[tuple[str, int, str]], *, after_ms: Milliseconds = 0) -> None:
         """Free the places that cancelled or removed jobs still occupy in their lanes.
 
-        A job keeps such a place only if it was claimed with ``vacates``.
+        A job that occupies a place counts against its lane's concurrency limit. A cancelled or removed job keeps its
+        place only if it was claimed with the ``vacates`` option of :meth:`emq.Lanes.claim_any_and_look`.
 
         Args:
             held: (job id, fencing token, group) triples. A job that kept no place is ignored.

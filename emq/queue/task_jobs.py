@@ -19,8 +19,8 @@ STEP_CHANGES = 100
 """The most jobs that one script changes."""
 
 RETURN_WAIT_S = 0.5
-"""How long `remove` waits before it tries the running jobs again. A worker that does not know a job's task holds the
-job only briefly, and has returned it to the queue by then.
+"""`remove` cannot remove a job that a worker has claimed, so it waits this long and tries such jobs once more. That
+helps if the worker does not know the job's task, because it then returns the job to the queue almost at once.
 """
 
 _DONE, _RUNNING = 1, 2
@@ -60,8 +60,8 @@ async def find(queue: Queue, task: str) -> TaskJobs:
     """Return the unfinished jobs of a task. Parents that wait for their children are left out.
 
     The ids of all the queue's jobs are collected before any job is read. Collecting them is quick, so a job that
-    moves between states is unlikely to be missed. The schedule is scanned both first and last, because a job can
-    leave it and return in between.
+    moves between states is unlikely to be missed. The scheduled jobs are scanned both first and last, because a job can
+    move in either direction during the scans: it can become due, or it can fail and be scheduled for a retry.
     """
     k, search = Keyspace(queue.name), Search(queue)
     ids = await search.scan(k.schedule) | await search.waiting_ids()
@@ -79,7 +79,9 @@ async def find(queue: Queue, task: str) -> TaskJobs:
 
 
 async def remove(queue: Queue, ids: Sequence[str], progress: Progress = lambda _: None) -> tuple[int, int]:
-    """Remove the jobs that are waiting or scheduled. Return their number, and the number that are running.
+    """Remove those of the given jobs that are waiting or scheduled.
+
+    Return the number of jobs that were removed, and the number that were kept because they are running.
 
     Source: lua/remove_waiting.lua
     """
@@ -89,7 +91,8 @@ async def remove(queue: Queue, ids: Sequence[str], progress: Progress = lambda _
         await asyncio.sleep(RETURN_WAIT_S)
         verdicts = await _run_in_steps(queue, "remove_waiting", running, lambda _: None, queue.remember_ms)
         removed_count += verdicts.count(_DONE)
-    # Workers normally notify parents in other queues, but this queue may have no worker left to do it.
+    # A removed job may have a parent in another queue, which must be notified. This queue's workers normally do that,
+    # but the queue may have no workers left.
     await deliver_signals(queue.conn, queue.name)
     return removed_count, verdicts.count(_RUNNING)
 

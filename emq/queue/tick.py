@@ -1,4 +1,4 @@
-"""Asks in one command which upkeep a queue needs."""
+"""Asks the server, in one command, which maintenance a queue needs. A worker does this at intervals, called ticks."""
 
 from __future__ import annotations
 
@@ -10,9 +10,10 @@ from .jobs import Queue
 
 
 class Needs(NamedTuple):
-    """The reply of lua/tick.lua.
+    """The maintenance that a queue needs, as reported by lua/tick.lua, which describes the fields.
 
-    The defaults are for a tick that has failed. They ask for everything except hooks, which wait for the next tick.
+    A worker uses the defaults when it has no reply from the script. They make it run every maintenance step except
+    one: the ``on_dead`` hooks of dead jobs are not enqueued until a later tick reports them in ``deaths``.
     """
 
     claim: int = 1
@@ -25,7 +26,13 @@ class Needs(NamedTuple):
 
 
 async def read_needs(queue: Queue, *, waits: bool, copies: bool) -> Needs:
-    """Return what the queue needs. With ``waits``, also wake a worker if it has jobs.
+    """Return the maintenance that the queue needs.
+
+    Args:
+        waits: whether the caller is idle and waiting to be woken. If so, and the queue has jobs to claim, the script
+            wakes a worker. This is needed because EchoMQ's producers do not wake workers.
+        copies: whether to list the names and due times of all the repeats that the caller keeps copies of, so that it
+            can see whether they have changed. Otherwise, only the soonest repeats are listed.
 
     Source: lua/tick.lua
     """

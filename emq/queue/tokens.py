@@ -38,7 +38,7 @@ def about(id: str) -> Iterator[None]:
 
 
 def require_job(reply: Reply, missing: int = 0) -> Reply:
-    """Return a script's reply. Raise its error, or ``Gone`` if it is ``missing``."""
+    """Return a script's reply. If the reply is an error, raise it. If it equals ``missing``, raise ``Gone``."""
     if checked(reply) == missing:
         raise Gone("there is no such job: it was completed or removed")
     return reply
@@ -47,7 +47,7 @@ def require_job(reply: Reply, missing: int = 0) -> Reply:
 def split_held_jobs(
     held_jobs: Iterable[tuple[str, int] | Held], action: str
 ) -> tuple[list[str], list[str], list[Settlement | Refused | None]]:
-    """Split held jobs into ids, tokens and initial outcomes: a refusal for a malformed id, otherwise ``None``."""
+    """Return the jobs' ids, tokens and initial outcomes. An outcome is a refusal for a malformed id, else ``None``."""
     pairs = id_token_pairs(held_jobs)
     if not pairs:
         raise EmptyPipeline(f"there is nothing to {action}")

@@ -52,7 +52,7 @@ def to_unix_ms(moment: int | datetime) -> int:
     """Return a time as Unix milliseconds.
 
     Raises:
-        MalformedArgument: it looks like seconds, or is a datetime without a time zone.
+        MalformedArgument: ``moment`` appears to be in seconds, or is a datetime without a time zone.
     """
     if isinstance(moment, datetime):
         if moment.tzinfo is None:

@@ -206,7 +206,8 @@ def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
         # EchoMQ, and earlier versions of emq, count expired leases in `stalled`.
         stalled=(read_number(row.get("lapses")) or 0) + (read_number(row.get("stalled")) or 0),
         minted_ms=parse(id).unix_ms if is_valid(id) else 0,
-        # `dead_at` is stale if EchoMQ has since requeued the job and dead-lettered it again.
+        # Only emq writes `dead_at`. If another client dead-lettered the job, any stored value is from an earlier
+        # failure, so it is omitted too.
         died_ms=read_number(row.get("dead_at")) if row.get("spent") == row.get("attempts") else None,
         history=history(row.get("history", b"")),
         traceback=_text(row.get("traceback", b"")) if traceback_is_current else "",
