@@ -1,13 +1,17 @@
-"""Enqueue admitted guesses in bursts, and resend them until the queue has accepted them.
+"""Enqueue admitted guesses in batches, called bursts, and resend them until the queue has accepted them.
 
-There is no timer. Guesses that arrive during one flush are sent together in the next, so a single guess is not
-delayed and heavy traffic forms large bursts. Each shard is flushed separately, so an unavailable shard does not delay
-the others. The guesses' database rows are the durable record of what must be enqueued. This module buffers a limited
-number of them in memory, and reads the rows again if the buffer overflows or is lost.
+Sending a burst is called a flush. A flush does not wait for a timer or for more guesses, so a single guess is not
+delayed. Guesses that arrive during one flush are sent together in the next, so heavy traffic forms large bursts. The
+guesses may be spread over several queues, called shards. Each shard is flushed separately, so an unavailable shard does
+not delay the others.
 
-A burst with an unknown outcome is resent whole, with the same ids in the same order, before anything newer. The queue
-returns `duplicate` for jobs that it already has, so resending is idempotent. Each player has a lane, so a flood of
-guesses from one player does not delay the others.
+The guesses' database rows are the durable record of what must be enqueued. This module buffers a limited number of
+guesses in memory, and reads the rows again if the buffer overflows or is lost.
+
+If it is unknown whether a burst arrived, the whole burst is resent, with the same ids in the same order, before
+anything newer. The queue returns `duplicate` for jobs that it already has, so resending is idempotent. Within the
+queue, each player's guesses wait in a separate lane, and the lanes are served in turn. A flood of guesses from one
+player therefore does not delay the other players.
 """
 
 from __future__ import annotations
@@ -50,7 +54,7 @@ class BurstLimits:
         flush: the maximum number of guesses per flush.
         first_wait_s, longest_wait_s: the first and the longest delay after a failed flush; see `Retry`.
         mark_after_s: seconds to wait before marking a guess as enqueued in the database. Most guesses are scored by
-            then and need no mark.
+            then. Scoring also sets ``enqueued_at``, so those guesses need no separate update.
     """
 
     held: int = 10_000
@@ -73,7 +77,11 @@ class BurstCounts:
 
 @dataclass(slots=True)
 class _Buffer:
-    """The guesses in memory: waiting (by shard), being sent, or enqueued but not yet marked so in the database."""
+    """The guesses in memory.
+
+    A guess first waits in ``waiting``, under its shard, and is then sent. Its id then stays in ``enqueued`` until the
+    database records the guess as enqueued. ``ids`` holds the ids of the guesses at all three stages.
+    """
 
     waiting: dict[int, deque[GuessJob]] = field(default_factory=dict)
     enqueued: list[str] = field(default_factory=list)
@@ -136,13 +144,14 @@ class Bursts:
     def reread(self) -> None:
         """Check the database for guesses that were never passed to `add`.
 
-        Such guesses can exist if the reply to a commit was lost.
+        Such guesses can exist if the database committed them but its reply was lost, or if another bot process
+        committed them and then died.
         """
         self._buffer.overflowed = True
         self._wakeup.set()
 
     def held(self) -> int:
-        """Return the number of guesses in memory, which never exceeds the limit."""
+        """Return the number of guesses in memory, to which the limit `BurstLimits.held` applies."""
         return len(self._buffer.ids)
 
     def failing_s(self) -> float:
@@ -150,7 +159,7 @@ class Bursts:
         return time.monotonic() - min(self._failing_since.values()) if self._failing_since else 0.0
 
     def is_troubled(self) -> bool:
-        """Return whether enqueueing is failing or the queue recently refused guesses, so that some may be delayed."""
+        """Return whether guesses may be delayed, because enqueueing is failing or the queue recently refused some."""
         return bool(self._failing_since) or time.monotonic() - self._refused_at < _REFUSAL_WINDOW_S
 
     async def run(self) -> None:
@@ -201,7 +210,8 @@ class Bursts:
         buffer, limits = self._buffer, self._limits
         while buffer.overflowed and not self._stop.is_set() and len(buffer.ids) <= limits.held // 2:
             free_capacity = limits.held - len(buffer.ids)
-            # Clear the flag before the query, so that `add` buffers any guess that is committed during it.
+            # The query may miss a guess that is committed while it runs. `add` buffers guesses only while `overflowed`
+            # is false, so clear that flag before the query.
             buffer.overflowed = False
             limit = free_capacity + len(buffer.ids)
             try:
@@ -275,8 +285,8 @@ class Bursts:
             elif isinstance(verdict, emq.Refused) and verdict.transient:
                 jobs_to_resend.append(item)
             else:
-                # Resending now would not help. The row stays unmarked, so the sweep retries it and `codemojex audit`
-                # reports it.
+                # Resending now would not help. The guess's row is not marked as enqueued, so the sweep (the periodic
+                # recovery task) tries to enqueue it later, and `codemojex audit` reports it.
                 self.counts.refused += 1
                 refused_ids.append(item.id)
                 log.error(
@@ -300,7 +310,10 @@ class Bursts:
         self._buffer.scored_ids.difference_update(ids)
 
     async def _mark_enqueued(self) -> None:
-        """Set `enqueued_at` on enqueued guesses that are still unscored after a delay. Scoring also sets it."""
+        """Set `enqueued_at` on the enqueued guesses that are still unscored after a delay.
+
+        Scored guesses are skipped, because scoring sets that column too.
+        """
         retry = Retry(self._limits.first_wait_s, self._limits.longest_wait_s)
         while True:
             await self._has_unmarked.wait()
@@ -324,7 +337,8 @@ class Bursts:
     async def _mark(self, ids: Sequence[str]) -> None:
         if ids:
             mark = partial(enqueued_queries.mark_enqueued, ids=ids, now=self._clock())
-            # No fsync is needed: a lost mark only causes another enqueue, which returns `duplicate`.
+            # No fsync is needed. If a crash loses this update, the guesses are only enqueued again, and the queue
+            # returns `duplicate`.
             await self._store.transact(mark, durable=False)
 
     async def _pause(self, seconds: float) -> None:

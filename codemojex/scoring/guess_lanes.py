@@ -1,8 +1,10 @@
-"""Route each guess to its player's lane in its game's queue.
+"""Route each guess to its game's queue, and within that queue to its player's lane.
 
-A queue lives on one server of a cluster, so games can be spread over several queues, called shards. Each process
-registers the shards that it sends to, and all processes read every registered shard. The number of shards can therefore
-change while guesses are waiting.
+A lane holds one player's jobs, and a queue serves its lanes in turn.
+
+A queue lives on only one server of a cluster. To use more servers, games can be spread over several queues, called
+shards. Each process registers the shards that it sends to in a shared list, and all processes read every registered
+shard. No shard is left unread, so the number of shards can be changed while guesses are waiting.
 """
 
 from __future__ import annotations
@@ -28,14 +30,16 @@ log = structlog.get_logger(__name__)
 
 _PLAYER_NAMESPACE = "PLR"
 _POLL_INTERVAL_S = 5.0
-# A shard can be unregistered once no process has registered it for this long. The time is longer than any clock skew
-# or process restart, so a shard that is still in use does not expire.
+# Each process registers its shards again every few seconds. A shard can be unregistered once no process has done so for
+# this long. The time is longer than any clock skew or process restart, so a shard that is still in use does not expire.
 _SHARD_EXPIRY_S = 600.0
 _CLUSTER_SLOTS = 16_384
 
 
 class GuessLanes:
-    """A queue, optionally sharded, with one lane per player. It is used for guesses and for coach requests.
+    """A queue, optionally sharded, with one lane per player.
+
+    The game has one such queue for guesses, and another for players' requests to the coach.
 
     Args:
         conn: an open connector.
@@ -73,7 +77,8 @@ class GuessLanes:
     async def enqueue_many(self, jobs: Sequence[GuessJob]) -> list[emq.Verdict]:
         """Enqueue guesses in their players' lanes, with one call per shard, and return their verdicts in order.
 
-        Earlier versions enqueued guesses outside any lane. Such a job is reported as a duplicate and is not moved.
+        Earlier releases enqueued guesses outside any lane. If such a guess is still in the queue and is enqueued again,
+        it is reported as a duplicate, and is not moved into a lane.
 
         Raises:
             NotSent, Uncertain: retry with the same jobs.
@@ -138,7 +143,9 @@ class GuessLanes:
         self._change_events.add(event)
 
     async def register_shards(self) -> None:
-        """Register this process's shards for the other processes. A single shard needs no registration.
+        """Register this process's shards for the other processes.
+
+        A process with only one shard registers nothing, because every process reads the first shard anyway.
 
         Raises:
             EmqError: the queue is unavailable or refused the call.
@@ -210,14 +217,17 @@ def shard_names(queue: str, count: int) -> tuple[str, ...]:
 
 
 def lane_of(player_id: int) -> str:
-    """Return the name of a player's lane. The negative ids of forgotten players are valid too."""
+    """Return the name of a player's lane.
+
+    A negative id is valid too. When a player has their data erased, such an id replaces theirs in shared games.
+    """
     return emq.group(_PLAYER_NAMESPACE, player_id)
 
 
 def lane_or_none(namespace: str, number: int) -> str:
     """Return the lane name for ``number``, or "" if the number is out of range.
 
-    The queue refuses a job with an empty lane name. Raising here would fail the job's whole batch instead.
+    Given an empty lane name, the queue refuses only that one job. An exception here would fail the job's whole batch.
     """
     try:
         return emq.group(namespace, number)

@@ -1,8 +1,8 @@
 """The scoring worker: claim guesses, commit their results and complete their jobs.
 
 A batch is scored in one transaction, which skips the guesses that already have a score. A job may run again after a
-crash, an expired lease or a resent burst. It then changes nothing, and is simply completed. A job's payload names the
-game and never contains its secret.
+crash, an expired lease or a resent burst. If its guess already has a score, the job leaves that score unchanged, and is
+completed. A job's payload names the game and never contains its secret.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ Announce = Callable[[Sequence[outbox.NoticeRef]], None]
 
 
 class _LeaseLost(Exception):
-    """A lease was lost during the transaction, which is rolled back and retried without that job."""
+    """A job's lease was lost during the transaction. The transaction is rolled back and retried without that job."""
 
 
 @dataclass(slots=True)
@@ -84,7 +84,8 @@ class RestartableWorker:
 class ScoreWorker:
     """Claims guesses in batches, round-robin across players, and scores them while extending their leases.
 
-    Each shard has its own batch in flight, so a backlog in one shard does not delay the others.
+    The guesses may be spread over several queues, called shards. Each shard has its own batch in flight, so a backlog
+    in one shard does not delay the others.
 
     Args:
         lanes: the queues in which guesses wait. Shards that are discovered later are also served.

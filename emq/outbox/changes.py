@@ -14,15 +14,17 @@ from .store import Table
 class Changes:
     """The changes to a batch of rows. A row that is in none of the lists stays as it is.
 
-    SQLite has no row locks, so another relay may have changed a row since it was read. No change may therefore delay
-    a row that the other relay has made unsent, or bring back one that it has deleted.
+    SQLite has no row locks, so another relay may have changed a row since it was read. The changes are written so that
+    they do not undo that relay's work. If it has marked a row as unsent, they must not delay the row's next send. If it
+    has deleted a row, they must not bring the row back.
 
     Attributes:
         started_ms: when the rows were read.
         sent: the ids of the rows that were sent, grouped by the new value of their ``error`` column. That value is
             `KEPT` if the row has a receipt, and ``None`` if it has none.
         rechecked: the ids of kept rows, grouped by the time until their next check.
-        postponed: the ids of the other rows that must be tried again, grouped by their delay and their error.
+        postponed: the ids of the rows that are not kept and whose send must be retried, grouped by the delay until the
+            retry and by the new value of their ``error`` column.
     """
 
     started_ms: int = 0
@@ -35,8 +37,8 @@ class Changes:
     def record(self, table: Table, now_ms: int) -> dict[str, int]:
         """Commit the changes, and return the number of lost jobs in each queue.
 
-        The count leaves out any row that another relay has just deleted together with its receipt. Such a row's job
-        only appeared to be lost.
+        A job also appears to be lost if it has ended, and another relay has just deleted its row and its receipt. The
+        count leaves out such jobs, because it counts only the rows that could still be updated.
         """
         for mark, ids in self.sent.items():
             table.update(ids, sent_ms=self.started_ms, due_ms=now_ms + RESEND_AFTER_MS, error=mark)

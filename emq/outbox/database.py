@@ -1,4 +1,4 @@
-"""The relay's own database connection, which it replaces after any error or a missed deadline."""
+"""The relay's own database connection, which it replaces whenever an operation fails or times out."""
 
 from __future__ import annotations
 
@@ -22,10 +22,11 @@ CLOSE_TIMEOUT_S = 0.3
 
 
 class Database:
-    """Lends the connection to one part of the relay at a time.
+    """Lends the relay's database connection to one of the relay's background tasks at a time.
 
     Args:
-        turn: a lock to hold while writing, so that the relay's writes take turns with the worker's jobs.
+        turn: the lock that the worker holds during each job, if it runs only one job at a time. The relay holds the
+            same lock while writing, so that it never writes to the database while a job is running.
     """
 
     def __init__(self, store: Store, turn: asyncio.Lock | None = None) -> None:
@@ -77,14 +78,15 @@ class Connection:
         self._call: asyncio.Task[Any] | None = None
 
     async def run(self, operation: Callable[[Table], T]) -> T:
-        """Return an operation's result, or raise ``OutboxError`` at the deadline."""
+        """Return an operation's result, or raise ``OutboxError`` if it takes longer than `DEADLINE_S`."""
 
         async def call() -> T:
             result: T = await self._run_blocking(lambda: operation(self._table))
             return result
 
-        # The operation runs in a separate task, which is abandoned at the deadline. `asyncio.timeout` would cancel it
-        # and wait, and an async driver does not return until the database has confirmed the cancellation.
+        # The operation runs in a separate task, which is abandoned at the deadline. `asyncio.timeout` would instead
+        # cancel the operation and wait for it to end. That wait could hang too, because an async driver does not return
+        # until the database has confirmed the cancellation.
         self._call = task = start_task(call())
         await asyncio.wait([task], timeout=DEADLINE_S)
         if not task.done():
@@ -114,8 +116,8 @@ class _DaemonThread:
         threading.Thread(target=self._serve, name="emq-outbox", daemon=True).start()
 
     def __call__(self, function: Callable[[], Any]) -> asyncio.Future[Any]:
-        # The function runs in the caller's context, because finding the engine may need the Flask application that
-        # the context holds.
+        # The function runs with the caller's context variables. Flask keeps its current application in such a variable,
+        # and Flask-SQLAlchemy needs that application to find the database engine.
         context, future = copy_context(), Future[Any]()
         future.set_running_or_notify_cancel()
         self._calls.put((lambda: context.run(function), future))

@@ -21,10 +21,11 @@ class Action(enum.Enum):
 
 
 def may_have_been_sent(row: Row, now_ms: int) -> bool:
-    """Return whether a row's job may be on the server already, so that its fate must be checked before a send.
+    """Return whether a row's job may be on the server already, so that the relay must check before a send.
 
-    This includes an old row that is not recorded as sent. A worker may have sent it and died before recording that.
-    If the job has run and its id has expired since, a new send would not be recognized as a duplicate.
+    The result is also true for an old row that is not recorded as sent, because a worker may have sent it and died
+    before recording the send. The job may since have run, and the server may have forgotten its id. The server would
+    then not recognize a new send as a duplicate, and the job would run twice.
     """
     return row.sent_ms is not None or row.created_ms < now_ms - RESEND_UNTIL_MS
 
@@ -37,14 +38,15 @@ def decide(row: Row, fate: Fate, now_ms: int) -> Action:
         case Fate.UNFINISHED:
             return Action.KEEP
         case Fate.AWAITS_CHILDREN:
-            # In a cluster, the slot that holds one of the flow's children may have lost its data. Resending a flow is
-            # safe at any stage, and adds only the missing jobs.
+            # The job is the parent of a flow. In a cluster, one of its children may be in another hash slot, which may
+            # have lost its data. So send the flow again. That is safe at any stage, and adds only the missing jobs.
             return Action.SEND
-    # A kept row was given a receipt. If both job and receipt are absent, the server has lost them. If this relay is
-    # not allowed to read receipts, it cannot tell, and keeps the row.
+    # A kept row was given a receipt. If both job and receipt are absent, the server has lost them. If this relay is not
+    # allowed to read receipts, it cannot tell whether the job was lost, so it keeps the row.
     if row.is_kept:
         return Action.RESTORE if fate is Fate.ABSENT else Action.KEEP
-    # Without a receipt, a lost job looks the same as one that has ended and whose id has expired. The row is sent
-    # again only while the server would still recognize a completed job as a duplicate, and is deleted after that.
+    # This row has no receipt, so a lost job looks the same as a job that has ended and whose id the server has
+    # forgotten. Soon after the first send, resending is safe, because the server would still recognize a completed job
+    # as a duplicate. Later, resending could run the job twice, so the row is deleted instead.
     is_too_late = row.sent_ms is not None and row.sent_ms < now_ms - RESEND_UNTIL_MS
     return Action.DELETE if is_too_late else Action.SEND

@@ -20,8 +20,9 @@ from ..scripts import script
 from .rows import BATCH_ROWS, Row
 
 LEAKED_AFTER_HOURS = 24
-"""A receipt without a row is deleted only after it has gone unchecked for this long. A more recent one may belong to
-another outbox table, whose relay checks it at least every hour.
+"""A receipt that has no row in this outbox table is deleted only if no relay has checked it for this long. Its row may
+be in another outbox table that sends to the same queue. In that case, the relay of that table checks the receipt at
+least every hour, so the receipt is not deleted.
 """
 
 log: logging.Logger = logging.getLogger("emq.outbox")
@@ -46,8 +47,9 @@ class Receipts:
     """The receipts of all queues.
 
     Attributes:
-        followers: the ids of debounced calls whose payload went to another job, which has now been seen to end. Their
-            rows can probably be deleted, so they should be checked soon.
+        followers: the ids of debounced calls whose rows should be checked soon. A debounced call hands its payload to a
+            job that is already waiting, and the call's row is kept until that job ends. `check` adds the call's id to
+            this list when it finds that the job has ended, so the row can probably be deleted.
     """
 
     def __init__(self, conn: Connector) -> None:
@@ -89,7 +91,7 @@ class Receipts:
     async def forget(self, rows: Iterable[Row]) -> None:
         """Delete the receipts of rows that have been deleted.
 
-        Errors are ignored, because the watcher's sweep later deletes any receipts that are left behind.
+        Errors are ignored, because `Watcher.sweep` later deletes any receipts that are left behind.
         """
         for queue, its_rows in by_queue(rows).items():
             with contextlib.suppress(EmqError):
@@ -126,7 +128,7 @@ class Receipts:
 
 
 async def is_lost(conn: Connector, row: Row) -> bool:
-    """Return whether the server has lost a sent row's job, so that a relay will send it again."""
+    """Return whether the server has lost a sent row's job. If it has, a relay will send the job again."""
     job_key = Keyspace(row.queue).job(row.job_id)
     return 1 not in await conn.pipeline(
         [("EXISTS", job_key), ("HEXISTS", receipts_key(row.queue), name_of(row))]
@@ -144,8 +146,9 @@ def by_queue(rows: Iterable[Row]) -> dict[str, list[Row]]:
 def receipts_key(queue: str) -> str:
     """Return the key of a queue's receipts.
 
-    The key is in the queue's cluster slot, but outside its prefix. Otherwise obliterating the queue would delete the
-    receipts too, and the relay would take the jobs for lost and send them again.
+    The key is in the queue's cluster slot, but does not start with the queue's key prefix. ``obliterate`` deletes a
+    queue by deleting the keys with that prefix. If it deleted the receipts too, the relay would conclude that the
+    server had lost the jobs, and would send them again.
     """
     return f"emq:receipts:{{{queue}}}"
 

@@ -28,7 +28,9 @@ PATROL_INTERVAL_S = 5.0
 SWEEP_INTERVAL_S = 3_600.0
 
 SETTLED_DELAY_S = 1.0
-"""After a job has been settled, the relay waits this long, so that it can delete the rows of several jobs together."""
+"""After a worker has settled (completed, retried or delayed) a job, the relay waits this long before it checks the
+job's row. It can then delete the rows of several ended jobs together.
+"""
 
 LISTEN_S = 30.0
 REPORT_INTERVAL_S = 60.0
@@ -72,7 +74,11 @@ class OutboxRelay:
         self._reported_at: dict[bool, float] = {}
 
     def serve(self, queue: str) -> None:
-        """Also wake the relay for commits to ``queue``. A worker may serve a queue that none of its tasks names."""
+        """Also wake the relay for commits to ``queue``.
+
+        This is needed because a worker may serve a queue that none of its tasks names, and that was therefore not
+        passed to the constructor.
+        """
         if queue not in self._queues:
             self._queues.append(queue)
             self._wake_keys.append(wake_key(queue))
@@ -87,7 +93,8 @@ class OutboxRelay:
     async def running(self, poll_s: float = 0) -> AsyncIterator[None]:
         """Run the relay in the background for as long as any worker is in this block.
 
-        ``poll_s`` lengthens the intervals at which an idle relay queries the table, if it is above their defaults.
+        An idle relay queries the table for due rows every `POLL_INTERVAL_S`, and for lost jobs every
+        `PATROL_INTERVAL_S`. If ``poll_s`` is longer than either interval, it replaces that interval.
         """
         self._workers += 1
         if not self._tasks:
@@ -123,8 +130,8 @@ class OutboxRelay:
             OutboxError: the table cannot be read or changed.
         """
         await self._patrol()
-        # Remove the wake tokens. If one remained after the worker has exited, the health checks would take it as a
-        # sign that rows are waiting.
+        # Remove the wake tokens, which producers push after a commit to tell a relay about new rows. If a token
+        # remained after the worker has exited, the health checks would take it as a sign that rows are waiting.
         with contextlib.suppress(EmqError):
             await self.conn.command("DEL", *self._wake_keys)
         try:
@@ -205,9 +212,9 @@ class OutboxRelay:
         await wait_at_most(SETTLED_DELAY_S, self._has_batch)
 
     async def _listen(self) -> None:
-        """Wait for the wake tokens that commits leave, and wake the sender for each.
+        """Wait for the wake tokens that producers push after a commit, and wake the sending loop for each token.
 
-        A relay takes tokens only while it is idle. One that is busy or failing leaves them to the other relays.
+        A relay takes tokens only while it is idle. A relay that is busy or failing leaves the tokens to other relays.
         """
         while await self._is_idle.wait():
             try:
@@ -221,7 +228,8 @@ class OutboxRelay:
     async def _stop(self) -> None:
         """Stop the relay, after it has recorded its current batch and deleted the rows of the last jobs that ended.
 
-        If those rows were left as they are, their jobs might be sent and run again.
+        If the batch's sends were not recorded, or the rows of ended jobs stayed in the table, another relay might send
+        those jobs again, and they could run twice.
         """
         tasks, self._tasks = self._tasks, []
         try:
@@ -237,7 +245,7 @@ class OutboxRelay:
                 await self._database.disconnect()
 
     async def _report(self, error: Exception | None) -> None:
-        """Log a failure or a backlog, each at most once in `REPORT_INTERVAL_S`."""
+        """Log a failure, or a backlog if ``error`` is None. Each kind is logged at most once in `REPORT_INTERVAL_S`."""
         if now() - self._reported_at.get(error is None, -math.inf) < REPORT_INTERVAL_S:
             return
         self._reported_at[error is None], backlog = now(), "unsent rows: unknown"
@@ -262,6 +270,7 @@ class OutboxRelay:
             )
 
     async def _backlog(self) -> Backlog:
-        # An unsent row is never postponed beyond this time. The bound lets the query use the index on `due_ms`, and
-        # so skip most of the kept rows.
+        # An unsent row is postponed by at most `REFUSED_DELAY_MS`, so every unsent row is due within twice that time.
+        # Passing this bound lets the query use the index on `due_ms`, and so skip most of the kept rows, whose next
+        # checks are due later.
         return await self._database.read(lambda table: table.backlog(unix_ms() + 2 * REFUSED_DELAY_MS))

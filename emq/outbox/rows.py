@@ -19,36 +19,39 @@ TABLE_NAME = "emq_outbox"
 KEPT = ""
 """The value of ``error`` in a kept row, which is one whose job the queue has accepted and given a receipt.
 
-The value remains if the server later loses the job. This state has no column of its own, because the user owns the
-table's migration, so emq cannot add one.
+If the server later loses the job, the row's ``sent_ms`` is cleared, but its ``error`` keeps this value. The ``error``
+column is reused for this purpose because emq cannot add a column: the table's migrations belong to the user's
+application.
 """
 
 BATCH_ROWS = 1_000
 
 RESEND_AFTER_MS = 30_000
-"""A row first becomes due again this long after it was sent. It is then sent a second time if it has no receipt, or
-if a relay of emq 0.5.0 takes it.
+"""The time from sending a row until a relay first checks it. If the row has no receipt, the relay then sends it a
+second time. A relay of emq 0.5.0 does not know about receipts, so it resends every row at that point.
 """
 
 RESEND_UNTIL_MS = 240_000
-"""A row without a receipt that was sent longer ago than this is deleted instead of being sent again. Its job may have
-finished and the server may have forgotten its id, so a resend could run the job twice.
+"""If a row has no receipt, and was sent longer ago than this, it is deleted instead of being sent again. Its job may
+have finished and the server may have forgotten its id, so a resend could run the job twice.
 """
 
 KEPT_ID_MS = 300_000
-"""Workers with an outbox keep the ids of completed jobs for at least this long. The minute beyond `RESEND_UNTIL_MS`
-allows for slow requests and for differences between the workers' clocks."""
+"""Workers with an outbox make the server remember a completed job's id for at least this long, so that a resent row is
+recognized as a duplicate. The time is a minute longer than `RESEND_UNTIL_MS`, to allow for slow requests and for
+differences between the workers' clocks.
+"""
 
 LARGE_BYTES = 8_192
-"""The job of a row above this size is read in a query of its own, so that a batch of rows needs a bounded amount of
-memory.
+"""If a row's payload and options together exceed this size, they are not read with the batch, but in a separate query.
+This bounds the memory that a batch of rows needs.
 """
 
 _NO_OPTIONS = SendOptions()
 
 
 class Row(NamedTuple):
-    """A row as it is read. Times are in Unix milliseconds.
+    """A row that has been read from the outbox table. Times are in Unix milliseconds.
 
     Attributes:
         sent_ms: when the successful send of the row began. It is ``None`` if the row has not been sent, or if the
@@ -80,8 +83,8 @@ class Row(NamedTuple):
     def job(self, now_ms: int) -> Outgoing:
         """Return the row's job, ready to be sent.
 
-        A delay counts from the call of ``enqueue``, so it is shortened by the row's age. So is the ``ttl`` of a job
-        that is being restored after a loss.
+        A job's delay counts from the call of ``enqueue``, so the row's age is subtracted from the delay. If the job is
+        being sent again because the server lost it, the row's age is also subtracted from its ``ttl``.
         """
         if not self.options:
             return Outgoing(self.queue, self.job_id, self.payload or "", _NO_OPTIONS)
@@ -124,10 +127,10 @@ def new_row(job: Outgoing) -> dict[str, Any]:
 
 
 def _with_key_aged(options: SendOptions, ttl_ms: int, age_ms: int) -> SendOptions:
-    """Return options that hold the job's key only for the rest of its ``ttl``, or drop the key if that has passed.
+    """Return the options with ``ttl`` reduced by the job's age. If no time is left, remove the deduplication key.
 
-    The remaining time is rounded down to a fiftieth of the ``ttl``, because only jobs with equal values can be sent
-    in one request.
+    The remaining time is rounded down to a multiple of a fiftieth of the ``ttl``. Jobs can share a request only if
+    their ``ttl`` is equal, so without rounding, almost every job would need a request of its own.
     """
     left_ms = ttl_ms - age_ms
     left_ms -= left_ms % max(1, ttl_ms // 50)
@@ -147,7 +150,8 @@ def _flatten(children: Sequence[Any]) -> list[list[Any]]:
 
 
 def _nest(entries: Sequence[Sequence[Any]]) -> list[Child]:
-    # Each entry gets a list for its children. The extra list at the end is the root's, whose index is -1.
+    # Each entry gets a list for its children. The extra list at the end holds the children of the flow's root, because
+    # their entries have -1 as the parent's index.
     children: list[list[Child]] = [[] for _ in range(len(entries) + 1)]
     for index, (parent, id, payload, queue, on_death, lane) in enumerate(entries):
         children[parent].append(Child((id, payload), children[index], queue, on_death, group=lane))

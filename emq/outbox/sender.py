@@ -1,4 +1,4 @@
-"""Handles a batch of the rows that are due: sends the unsent ones, and checks what became of the others' jobs."""
+"""Handles a batch of the rows that are due. It sends the unsent rows, and checks the jobs of the rows already sent."""
 
 from __future__ import annotations
 
@@ -23,8 +23,9 @@ from .store import Table
 BATCH_LARGE_CHARS = 8 << 20
 
 STALE_MS = 30_000
-"""A batch that was read this long ago is no longer sent. Another worker may have sent its rows meanwhile, and if
-their jobs have run and their ids have expired, they would run again.
+"""If this much time has passed since a batch was read, the sender does not send it. Another worker may have sent the
+same rows in the meantime. If their jobs have since run, and the server has forgotten their ids, a second send would run
+the jobs again.
 """
 
 REFUSED_DELAY_MS = 60_000
@@ -36,9 +37,9 @@ retried after `UNAVAILABLE_DELAY_MS`.
 MAX_RECHECK_MS = 3_600_000
 
 HEAD_START_S = 0.002
-"""With an async database driver, recording the sent rows occupies the event loop that this process's workers share.
-The sender pauses this long first, so that the workers can start the new jobs. It does not pause after a full batch,
-because more rows are then waiting.
+"""How long the sender pauses between sending a batch and recording it in the table, if the database driver is async.
+Such a driver occupies the event loop on which this process's workers also run, so the pause lets the workers start the
+new jobs first. The sender does not pause after a full batch, because more rows are then waiting.
 """
 
 log: logging.Logger = logging.getLogger("emq.outbox")
@@ -82,12 +83,12 @@ class Sender:
             except (NotSent, Uncertain, ServerRefused) as error:
                 self.outage = error
                 if not _is_cluster(self._conn):
-                    # The only server is unavailable. The remaining rows are left unchanged, so that they keep their
-                    # order.
+                    # Without a cluster, all queues are on the server that has just failed, so stop here. The remaining
+                    # rows are not postponed, so that they are later sent in their original order.
                     break
                 sent = {id for ids in self._changes.sent.values() for id in ids}
-                # In a cluster, only this queue's node may be down. Postpone its rows, so that they do not fill every
-                # batch and hold up the queues on other nodes.
+                # In a cluster, only this queue's node may be down. Postpone this queue's rows, so that they do not fill
+                # every batch and hold up the queues on other nodes.
                 for row in set(rows) - set(self._changes.lost):
                     if row.id not in sent:
                         reason = KEPT if row.is_restored else type(error).__name__
@@ -103,7 +104,7 @@ class Sender:
         return rows
 
     async def _check(self, rows: Sequence[Row]) -> list[Row]:
-        """Check the fate of the jobs that may have been sent before, and return the rows that must be sent now."""
+        """Ask the server about the jobs that may have been sent before, and return the rows that must be sent now."""
         now_ms = self._changes.started_ms
         asked = [row for row in rows if may_have_been_sent(row, now_ms)]
         fates = await self._receipts.check(asked)
@@ -127,13 +128,14 @@ class Sender:
             try:
                 jobs.append((row, row.job(self._changes.started_ms)))
             except Exception as error:
-                # This release cannot read the row, which a later release or a person must have written.
+                # This release of emq cannot parse the row, so a later release must have written it, or a person must
+                # have edited it.
                 self._refuse(row, described(error))
         if jobs and unix_ms() - self._changes.started_ms < STALE_MS:
             await self._enqueue(jobs)
 
     def _with_large_jobs(self, table: Table, rows: Sequence[Row]) -> list[Row]:
-        """Return the rows with their jobs, reading those that were too large to be read with the batch.
+        """Return the rows with their payloads and options, reading any that were too large to be read with the batch.
 
         Once the large jobs exceed `BATCH_LARGE_CHARS` in total, the remaining rows are left for the next batch.
         """
@@ -171,8 +173,9 @@ class Sender:
                 else:
                     self._refuse(row, f"{verdict.code}: {verdict.message}")
             elif is_key_taken and row.is_restored:
-                # This job held its key before the server lost it, and another job has taken the key since. It had
-                # been accepted and must still run, so it is sent again without the key.
+                # This job held a deduplication key until the server lost the job, and another job has taken the key
+                # since. The queue had already accepted the lost job, so that job must still run. It is therefore sent
+                # again without the key.
                 displaced.append((row, job._replace(options=replace(job.options, key=None, ttl_ms=None))))
             else:
                 accepted.append(row)
@@ -190,7 +193,8 @@ class Sender:
         If the server has already lost a row's job, the row is left unchanged, so that the next batch sends it again.
 
         Args:
-            dropped: the ids of the rows whose job was not enqueued, because another job holds its key.
+            dropped: the ids of the rows whose job was not enqueued, because another job holds the same deduplication
+                key.
         """
         fates = await self._receipts.check(rows) if self._keeps_rows else [Fate.ENDED] * len(rows)
         for row, fate in zip(rows, fates, strict=True):
@@ -201,7 +205,8 @@ class Sender:
             elif fate is Fate.UNKNOWN and row.sent_ms is None:
                 self._changes.sent[None].append(row.id)
             elif fate is Fate.UNKNOWN:
-                # Without receipts, a row is sent twice as a precaution and then deleted. This was its second send.
+                # The server account is not allowed to use receipts. Each row is then sent twice, in case the server
+                # lost the first send, and is deleted afterwards. This was the row's second send.
                 self._changes.ended.append(row)
 
     def _keep(self, row: Row) -> None:

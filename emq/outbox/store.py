@@ -1,4 +1,4 @@
-"""What emq needs of a database library to keep an outbox."""
+"""The interfaces that an adapter for a database library, such as SQLAlchemy, implements to provide an outbox."""
 
 from __future__ import annotations
 
@@ -31,7 +31,8 @@ RELAY_SETTINGS_SQL = (
     # each batch would scan all of it. These settings make the planner use the indexes.
     " set_config('enable_seqscan', 'off', true), set_config('enable_sort', 'off', true),"
     " set_config('plan_cache_mode', 'force_custom_plan', true),"
-    # A disabled kind of plan gets a huge estimated cost, which would trigger JIT compilation.
+    # If a query still needs a sequential scan or a sort, PostgreSQL gives it a huge estimated cost, because both are
+    # disabled above. That cost would trigger a needless JIT compilation, so JIT is turned off too.
     " set_config('jit', 'off', true)"
 )
 """The statement that begins each of a relay's transactions on PostgreSQL. The settings are made for each transaction,
@@ -43,7 +44,7 @@ log: logging.Logger = logging.getLogger("emq.outbox")
 
 @functools.cache
 def warn_if_unsupported(vendor: str) -> None:
-    """Warn, once in a process, of a database in which the outbox has not been tested."""
+    """Log a warning, once per process, if the outbox has not been tested with this kind of database."""
     if vendor not in ("postgresql", "sqlite"):
         log.warning(
             "the outbox supports PostgreSQL and SQLite, but not %s, where its locks can make your requests wait for "
@@ -100,8 +101,8 @@ class Table(Protocol):
     def end_reading(self) -> None:
         """End the read transaction on SQLite, before the caller waits for the queue server.
 
-        A lock that SQLite held during that wait would block the application's writes. Without one, two workers may
-        send the same row, which is harmless because the second send is a duplicate.
+        If SQLite held a lock during that wait, the lock would block the application's writes. Because no lock is held,
+        two workers may send the same row. That is harmless, because the queue treats the second send as a duplicate.
         """
 
     def first(self, column: Key, value: object) -> Row | None:
@@ -126,7 +127,7 @@ class Table(Protocol):
         """Delete some rows."""
 
     def backlog(self, due_by_ms: int) -> Backlog:
-        """Count the unsent rows that are due by this time."""
+        """Count the unsent rows that are due by ``due_by_ms``."""
 
     def commit(self) -> None:
         """Commit the changes."""
@@ -135,7 +136,7 @@ class Table(Protocol):
         """Discard any uncommitted changes. The table can be used again."""
 
     def disconnect(self) -> None:
-        """Like `close`, but if the table has a connection of its own, close that too, even if it is broken."""
+        """Do what `close` does. If the table has a connection of its own, also close that connection, broken or not."""
 
 
 class Store(ABC):

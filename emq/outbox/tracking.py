@@ -1,4 +1,4 @@
-"""Implements the status, result and cancellation of a job's handle while the job may still be in the outbox."""
+"""Implements ``status``, ``result`` and ``cancel`` for the handle of a job that may still be in the outbox."""
 
 from __future__ import annotations
 
@@ -84,8 +84,9 @@ class Tracker:
         row = await self._find()
 
         async def cancel(queue: Queue) -> None:
-            # A relay may be sending the row right now. Enqueueing a delayed placeholder under the same id turns that
-            # send into a duplicate, and gives the queue a job to cancel.
+            # The job is not on the server, but a relay may be sending its row right now. So enqueue a placeholder job
+            # with the same id, delayed so that no worker starts it, and then cancel the placeholder. If the relay's
+            # send arrives afterwards, the queue ignores it as a duplicate.
             if row is not None and (row.sent_ms is None or await is_lost(queue.conn, row)):
                 await queue.enqueue_in(self._id, row.payload or "", _PLACEHOLDER_DELAY_MS)
             await queue.cancel(self._id)

@@ -1,7 +1,7 @@
-"""Tells the workers that a transaction may have committed rows.
+"""Tells the workers that a transaction may have committed rows to the outbox table. This signal is called a *wake*.
 
-A wake only saves the workers the wait for their next poll of the table. It is sent from a commit hook, which can run
-even if the commit then fails. The hook must therefore never send the job itself.
+A wake only reduces latency: without it, the workers find the rows at their next poll of the table. A wake is sent from
+a commit hook, which can run even if the commit then fails. The hook must therefore never send the job itself.
 """
 
 from __future__ import annotations
@@ -56,7 +56,8 @@ class _Waker:
                 await asyncio.sleep(PAUSE_S if is_sent else RETRY_AFTER_S)
         finally:
             self.task = None
-        # Another thread may have added a queue just before `task` was cleared, and relied on this task to send it.
+        # Another thread may have added a queue just before `self.task` was cleared. That thread saw a running task and
+        # started no new one, so check again for queues that need a wake.
         self.start(thread, 0)
 
     async def _send_last(self, thread: LoopThread) -> None:
@@ -90,9 +91,10 @@ def wake(producer: Producer, queues: Iterable[str], delay_s: float = 0) -> None:
         waker = _wakers.get(thread) or _wakers.setdefault(thread, _Waker(thread))
         new_queues = set(queues) - waker.queues
         waker.queues |= new_queues
-        # If the sending task is running, it picks up the new queues by itself. Waking its thread anyway would slow
-        # down the caller's commits. Queues that already have a delayed wake pending are scheduled again only for an
-        # immediate wake, which must not wait for the delayed one.
+        # Signalling the background thread slows down the caller's commit, so it is skipped in two cases. If the sending
+        # task is running, that task picks up the new queues by itself. If this wake is delayed, and all its queues
+        # already have a wake pending, there is nothing to add. An immediate wake is scheduled even for such queues,
+        # because it must not wait for a pending wake that is delayed.
         if waker.task is None and (new_queues or not delay_s):
             thread.call_soon(lambda: waker.start(thread, delay_s))
     except Exception as error:

@@ -1,6 +1,6 @@
 """Finds ended and lost jobs before their rows are due for a check.
 
-It does not write to the rows whose jobs are unfinished, so watching a large backlog is cheap.
+The watcher does not write to the rows whose jobs are unfinished, so watching a large backlog is cheap.
 """
 
 from __future__ import annotations
@@ -39,8 +39,8 @@ class Watcher:
     It holds no database lock while it waits for the queue server.
 
     Args:
-        queues: the queues whose receipts it sweeps.
-        on_loss: called when the jobs of some rows were found to be lost, so that those rows must be sent again.
+        queues: the queues in which `sweep` looks for leftover receipts.
+        on_loss: called when the watcher has found lost jobs, whose rows must then be sent again.
 
     Attributes:
         settled: the ids of the jobs that this process has run, and whose rows have not been checked since.
@@ -77,8 +77,8 @@ class Watcher:
         try:
             if batch:
                 rows = await self._database.read(lambda table: table.heads("job_id", batch))
-                # A job can end before the relay that sent it has recorded the send. Such a row is checked again
-                # later.
+                # A job can end before the relay that sent it has recorded the send in the table. The job's row then
+                # still looks unsent, so it is checked again later.
                 unrecorded = [row for row in rows if row.sent_ms is None]
                 again = list({row.job_id for row in unrecorded + await self._check(rows)})
         finally:
@@ -88,10 +88,11 @@ class Watcher:
     async def patrol(self) -> None:
         """Check a sample of the rows. If that reveals a lost job, check all of them.
 
-        The sample is the next page of the table. If the table has several pages, the sample also includes each
-        queue's oldest and newest kept row. The oldest reveals that a whole slot was lost, and the newest that the
-        latest writes were. Rows sent in the last `RESEND_AFTER_MS` are not chosen for this, because they are soon due
-        for a check anyway.
+        Each call samples the next page of `PATROL_ROWS` rows, so successive calls cycle through the table. If the table
+        has several pages, the sample also includes each queue's oldest and newest kept row. The oldest row's job is
+        missing if the server has lost all the data in the queue's hash slot. The newest row's job is missing even if
+        the server has lost only its latest writes. A row that was sent in the last `RESEND_AFTER_MS` is not chosen as
+        the oldest or newest, because it is soon due for a check anyway.
         """
         after_id = self._patrolled_id
         rows = await self._database.read(lambda table: table.page(after_id, PATROL_ROWS))
@@ -121,7 +122,7 @@ class Watcher:
                     await self._receipts.forget(row for row in suspects if name_of(row) not in names)
 
     def note_losses(self, losses: Mapping[str, int]) -> None:
-        """Count lost jobs by queue, and make the next patrol check every row."""
+        """Count lost jobs by queue, and make the next call of `patrol` check every row."""
         if losses:
             self._suspect_queue = min(losses)
             self._new_losses.update(losses)
@@ -141,8 +142,9 @@ class Watcher:
             self._new_losses.clear()
 
     def _read_ends(self, table: Table) -> list[Row]:
-        # The previously known first and last rows are checked once more, even if they are replaced now. The new ones
-        # may have been sent after a loss, and would then not reveal it.
+        # `_ends` holds the ids of each queue's oldest and newest kept row, and is refreshed periodically. At a refresh,
+        # the previous rows are checked once more, together with the new rows. If the server has just lost data, the new
+        # rows may have been sent after that loss, so only the previous rows would reveal it.
         ids = self._ends
         if now() - self._ends_read_at >= ENDS_INTERVAL_S:
             self._ends_read_at = now()
@@ -153,7 +155,8 @@ class Watcher:
     async def _may_audit(self, queue: str) -> bool:
         """Return whether this relay may audit the table, which means checking every row.
 
-        It may not if another relay has just begun an audit. Many workers therefore read the table only once.
+        The answer is no if another relay has just begun an audit. When many workers notice the same loss, only one of
+        them therefore reads the whole table.
         """
         with contextlib.suppress(*_UNAVAILABLE):
             key = f"{receipts_key(queue)}:audit"
@@ -167,7 +170,9 @@ class Watcher:
             after_id, has_more = rows[-1].id, len(rows) == BATCH_ROWS
 
     async def _check(self, rows: Sequence[Row], *, restores: bool = False) -> list[Row]:
-        """Delete the kept rows of ended jobs, and return the rows to try again.
+        """Delete the kept rows of ended jobs, and return the rows that must be checked again later.
+
+        A row is returned if its queue's server was unavailable, or if another relay had locked the row.
 
         Args:
             restores: also mark the rows of lost jobs as unsent. Only a pass over the whole table does this, so that

@@ -37,9 +37,10 @@ class Outbox(AppOutbox):
     """An app's outbox table, in PostgreSQL or SQLite. Creating it contacts no database.
 
     Args:
-        engine: the engine through which workers and handles read the table, or a function that returns it, such as
+        engine: the engine through which workers and job handles read the table, or a function that returns it, such as
             ``lambda: db.engine`` for Flask-SQLAlchemy.
-        metadata: the table is added to it, so ``create_all`` and Alembic's autogenerate create it.
+        metadata: your application's ``MetaData``. The outbox table is added to it, so that ``create_all`` and Alembic's
+            autogenerate create the table.
         name: the table's name. Apps that share a database but not a queue server need different names.
 
     Attributes:
@@ -70,7 +71,7 @@ class Outbox(AppOutbox):
         return f"<Outbox {self.table.fullname}>"
 
     def _engine(self) -> sa.Engine:
-        """Return the engine, or the blocking one inside an async engine."""
+        """Return the outbox's engine. For an ``AsyncEngine``, return the ``sync_engine`` that it wraps."""
         try:
             engine = self._get_engine()
         except Exception as error:
@@ -96,8 +97,9 @@ class Outbox(AppOutbox):
         warn_if_unsupported(own.name)
         watch(connection.engine)
         guard_savepoint(connection)
-        # A tenant's connection may map tables to a schema of its own, but workers read only the table that the
-        # outbox's engine sees. The insert therefore uses that engine's mapping.
+        # In a multi-tenant application, the caller's connection may use `schema_translate_map` to redirect tables to
+        # one tenant's schema. Workers read only the table that the outbox's engine sees, so the insert uses that
+        # engine's map instead of the connection's.
         options = {"schema_translate_map": own.get_execution_options().get("schema_translate_map")}
         with explaining(self.table, own):
             connection.execute(self._insert_statement, rows, execution_options=options)
@@ -131,7 +133,7 @@ class Outbox(AppOutbox):
         # This import is deferred, because it needs the greenlet package, which may not be installed.
         from sqlalchemy.ext.asyncio import AsyncSession
 
-        # An async driver can be called only from inside SQLAlchemy's greenlet, and `run_sync` is the public way to
-        # get there. The session exists only for that method, and never connects.
+        # An async driver can be called only from inside SQLAlchemy's greenlet, and `run_sync` is the public way to run
+        # code in that greenlet. The session is created only to provide `run_sync`, and never connects.
         session = AsyncSession()
         return lambda function: session.run_sync(lambda _: function())

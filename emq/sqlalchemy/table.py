@@ -1,4 +1,4 @@
-"""The outbox table through SQLAlchemy Core."""
+"""Defines the outbox table, and queries it with SQLAlchemy Core."""
 
 from __future__ import annotations
 
@@ -36,8 +36,8 @@ def define_table(name: str, metadata: sa.MetaData) -> sa.Table:
         sa.Column("error", sa.Text()),
         sa.Index(f"{name}_job", "job_id"),
         sa.Index(f"{name}_due", "due_ms", "id"),
-        # Without this, SQLite reuses the ids of deleted rows, and a worker could record its send on a new row that
-        # has taken an old row's id.
+        # Without this option, SQLite reuses the ids of deleted rows. A worker that has just sent a row, which another
+        # worker has meanwhile deleted, could then mark a new row with the same id as sent.
         sqlite_autoincrement=True,
     )
 
@@ -51,9 +51,9 @@ class CoreTable:
     def __init__(self, table: sa.Table, engine: sa.Engine, *, own_connection: bool) -> None:
         self._table = table
         self._engine = engine
-        # The relay's own connection comes from a copy of the engine's pool, which keeps the pool's arguments and
-        # event listeners. That does not work for an in-memory SQLite database, because a new connection would see an
-        # empty one.
+        # The relay's own connection comes from a copy of the engine's pool, which keeps the pool's arguments and event
+        # listeners. The pool of an in-memory SQLite database is not copied, because a new connection would see a
+        # separate, empty database.
         can_copy = engine.name != "sqlite" or (
             isinstance(engine.pool, sa.QueuePool) and ":memory:" not in (engine.url.database or ":memory:")
         )
@@ -134,7 +134,7 @@ class CoreTable:
         return due.order_by(c.due_ms, c.id).limit(limit).with_for_update(skip_locked=True)
 
     def _among(self, column: Key, values: Sequence[Any]) -> sa.ColumnElement[bool]:
-        # The ids of most batches are consecutive, so a range can replace the list.
+        # In most batches the ids are consecutive, and a BETWEEN condition can then replace the IN list.
         if column == "id" and max(values) - min(values) < len(set(values)):
             return self._table.c.id.between(min(values), max(values))
         # The values are written into the statement, because drivers take several times longer to bind a thousand

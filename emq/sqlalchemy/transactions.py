@@ -19,9 +19,10 @@ from .engines import display, is_async, is_same_database
 
 log: logging.Logger = logging.getLogger("emq.outbox")
 
-# Under this key, a connection's `info` holds the queues that its open transaction has written rows for, by producer.
+# Under this key, a connection's `info` dictionary holds the queues whose relays must be woken after the commit. These
+# are the queues for which the open transaction has written rows, grouped by producer.
 _WAKES = "emq_wakes"
-# They move to this key when the transaction begins to commit.
+# When the transaction begins to commit, those queues move from `_WAKES` to this key.
 _COMMITTED_WAKES = "emq_committed_wakes"
 
 _listening = threading.Lock()
@@ -30,7 +31,10 @@ _warned_tables: WeakSet[object] = WeakSet()
 
 
 def connection_of(transaction: Any, insert: sa.Insert, own: sa.Engine) -> sa.Connection:
-    """Return the connection on which a session or a connection writes to the database of the engine ``own``."""
+    """Return the connection through which ``transaction`` writes to the database of ``own``, the outbox's engine.
+
+    ``transaction`` is a session or a connection. A connection is returned as it is.
+    """
     if isinstance(transaction, sa.Connection):
         return transaction
     if is_async(transaction, "AsyncSession", "async_scoped_session", "AsyncConnection"):
@@ -73,11 +77,12 @@ def guard_savepoint(connection: sa.Connection) -> None:
     if connection.dialect.name != "sqlite" or not connection.in_nested_transaction():
         return
     driver: Any = connection.connection.driver_connection
-    # With aiosqlite, reading these attributes can raise this error, because the connection belongs to aiosqlite's own
-    # thread.
+    # With aiosqlite, reading `isolation_level` or `autocommit` can raise `ProgrammingError`, because the sqlite3
+    # connection belongs to aiosqlite's own thread.
     with contextlib.suppress(connection.dialect.loaded_dbapi.ProgrammingError):
-        # In these two modes, the application begins its own transactions, so no guard is needed. aiosqlite does not
-        # expose `autocommit`, so it is read from the connection that aiosqlite wraps.
+        # If `isolation_level` is None or `autocommit` is True, the application begins its own transactions, so the
+        # savepoint needs no guard. aiosqlite does not expose `autocommit`, so it is read from the connection that
+        # aiosqlite wraps.
         if (
             driver.isolation_level is None
             or getattr(getattr(driver, "_conn", driver), "autocommit", 0) is True
@@ -87,7 +92,7 @@ def guard_savepoint(connection: sa.Connection) -> None:
 
 
 def _shadow_savepoint(connection: sa.Connection, name: str, _context: None) -> None:
-    """Just before a guarded savepoint is released, open a second one with the same name.
+    """Just before a savepoint is released, open a second one with the same name, if `guard_savepoint` asked for it.
 
     SQLite then releases the second one, and the first stays open until the real commit.
     """
@@ -130,7 +135,8 @@ def _wake_soon(connection: sa.Connection) -> None:
 
 def _wake_at_checkin(_dbapi_connection: object, record: Any) -> None:
     """Wake a relay at once when the connection returns to its pool, as it does after a session's commit."""
-    # Any wakes that are still under this key belong to a transaction that was rolled back.
+    # A commit would have removed `_WAKES`, so any queues that are still there belong to a transaction that was rolled
+    # back.
     record.info.pop(_WAKES, None)
     for producer, queues in record.info.pop(_COMMITTED_WAKES, {}).items():
         wake(producer, queues)

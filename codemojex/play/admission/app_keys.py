@@ -1,7 +1,9 @@
 """Idempotency keys for guesses from the Mini App.
 
-A guess is identified by its chat and message id. An app guess uses the player's own chat, even in a group's game, and
-a hash of the client's key as its message id. A key therefore belongs to one player, across all their games.
+A guess is identified by the chat id and message id of the message that carried it. A guess from the app has no message,
+so the app's client sends an idempotency key instead, and a hash of that key serves as the message id. The chat id is
+that of the player's private chat, even in a group's game. A key must therefore be unique among all of one player's
+guesses, in all their games, but different players may use the same key.
 """
 
 from __future__ import annotations

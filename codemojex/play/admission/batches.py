@@ -1,9 +1,13 @@
-"""The fast path for plain guesses: finds the players and games of a whole batch in a few statements.
+"""The fast path for guesses in plain text messages: finds the players and games of a whole batch in a few statements.
 
-It handles only the common case, in which all of the following hold. The sender's profile matches their stored row, or
-they are a new player in a group. They have no pins and are not in a friends' room. The chat matches its stored row,
-and the guess goes to the chat's open game or to the daily puzzle. `actions.guesses` handles every other guess, one at
-a time.
+The fast path handles only the common case, in which all of the following hold:
+
+- The sender's name and language match their stored row, or the sender is a new player who writes in a group.
+- The sender is not in a friends' room, and has no pins (symbols that they have fixed at a position in every guess).
+- The chat's title and type match its stored row.
+- The guess goes to the chat's open game or to the daily puzzle.
+
+The regular handler, `actions.guesses`, handles every other guess, one at a time.
 """
 
 from __future__ import annotations
@@ -65,7 +69,8 @@ class BatchSnapshot:
 
     Attributes:
         senders: the registered senders, by id.
-        rooms: the rooms with their open games, by chat id or, for a daily, by day.
+        rooms: the rooms, each with its open game. The key of a chat's room is the chat id, and the key of a daily
+            puzzle's room is the puzzle's date.
         tz: the DAILY_TZ time zone, which determines the day that a message belongs to.
         may_have_returning_players: whether an unregistered sender may be a player who had their data erased, and
             whose earlier guesses must be restored. If so, unregistered senders are left to the regular handler.
@@ -103,8 +108,9 @@ class BatchSnapshot:
         ):
             return Skipped.NEEDS_HANDLER
         room = self.rooms.get(chat.id)
-        # The fast path tries only the first destination. If that game refuses the guess and another could take it,
-        # the message goes to the regular handler, which tries the next one.
+        # `destinations` lists the rooms that the guess could be meant for, and the fast path tries only the first. If
+        # that room's game refuses the guess and another game could take it, the message goes to the regular handler,
+        # which tries the next room.
         destination = destinations(sender, message.at, self.tz, private=is_private)[0]
         target = self._destination_room(destination, sender, room)
         if room is None or not _matches_stored_chat(room, chat) or target is None or target.game_id is None:
@@ -138,16 +144,19 @@ def submit_plain(
     """Submit the guesses that `BatchSnapshot.read` returned, and update their senders' ``seen_at``.
 
     Returns:
-        The result for each message, in order. `Skipped.NEEDS_HANDLER` means that the guess may belong to another game.
+        The result for each message, in order. `Skipped.NEEDS_HANDLER` means that the daily puzzle is over for the
+        sender, so the guess may be meant for another of their games.
     """
     tx, now = admission.tx, admission.now
     people = {message.person.id: message.person for message, _ in readings}
     submissions = [each for _, each in readings if isinstance(each, Submission)]
     new_ids = {each.player_id for each in submissions} - snapshot.senders.keys()
-    # The new players are written first, because every transaction locks players before games to avoid deadlocks.
+    # The new players are written before `submit_many` locks the games. To avoid deadlocks, every transaction must lock
+    # players before games.
     upsert_all(tx, [people[id] for id in new_ids], now)
     results = admission.submit_many(submissions) if submissions else []
-    # Admission sets `seen_at` when it saves a player's rate limit state, so those players need no second update.
+    # `submit_many` sets `seen_at` whenever it saves a player's rate limit state, so those players need no second
+    # update.
     marked_ids: set[int] = set()
     if admission.limits.per_second > 0:
         marked_ids = {each.player_id for each in results if isinstance(each, Receipt) and not each.duplicate}
@@ -165,7 +174,7 @@ _DAILY_FINISHED_REFUSALS = (OutOfGuesses, AlreadySolved, DayOver)
 
 
 def _matches_stored_chat(room: AnyRow, chat: ChatRef) -> bool:
-    """Return whether the stored chat has the same title and type, and is neither migrated nor unreachable."""
+    """Return whether the stored chat has the title and type of ``chat``, and is neither migrated nor unreachable."""
     if room.title != (chat.title or ""):
         return False
     if chat.type == "private":
@@ -183,8 +192,8 @@ def _load_rooms(tx: Connection, chat_ids: Iterable[int], days: Collection[str]) 
 
 
 def _rooms_with_games_query() -> AnySelect:
-    # Use a subquery instead of a join. In a new database PostgreSQL underestimates the number of open games, and would
-    # scan them all for each room.
+    # Use a subquery instead of a join. In a new database PostgreSQL underestimates the number of open games, so for a
+    # join it would choose a plan that scans all open games for each room.
     other_games = games.alias("other")
     open_game = select(other_games.c.id).where(
         other_games.c.room_id == rooms.c.id, other_games.c.state == IS_OPEN

@@ -30,7 +30,7 @@ Rows = Sequence[Mapping[str, object]]
 
 
 class StoredState(NamedTuple):
-    """The database's state for one submission, before its batch.
+    """What the database holds about one submission, before any guess of its batch is stored.
 
     Attributes:
         original: the id, number and game id of the guess that was already admitted from the same message, if any.
@@ -71,7 +71,9 @@ def stored_states(tx: Connection, submitted: Rows) -> list[StoredState]:
 
 
 def cracks(tx: Connection, submitted: Rows) -> tuple[set[tuple[int, str]], set[tuple[int, int]]]:
-    """Return the correct submissions as (game id, symbols), and the solvers so far as (game id, player id).
+    """Return the submissions that match their game's secret, and the submitters who have already solved their game.
+
+    The first set holds (game id, symbols) pairs, and the second holds (game id, player id) pairs.
 
     The database compares the symbols with the secret, so the secret is never loaded into this process.
     """
@@ -93,14 +95,19 @@ def insert(tx: Connection, admitted: Rows, now: datetime) -> None:
     """Store guesses. Raise `TryAgain` if another transaction has admitted one of their messages."""
     if admitted:
         result = tx.execute(_insert_guesses(tx.dialect.name), {"admitted": admitted, "now": now})
-        # The insert skips a row whose message is already stored. It also skips a row whose guess id is taken, which
-        # can happen when two processes share a node id. In both cases the transaction must be retried.
+        # The insert skips a row whose message is already stored. It also skips a row whose guess id is taken. That can
+        # happen when two processes share a node id, which is the number that keeps their generated ids distinct. In
+        # both cases the transaction must be retried.
         if result.rowcount < len(admitted):
             raise TryAgain("a message was admitted by another transaction")
 
 
 def clear_drafts(tx: Connection, ids: Collection[int]) -> None:
-    """Remove the symbols from these drafts. Their versions stay, so that the buttons on screen keep working."""
+    """Remove the symbols from these drafts.
+
+    The drafts' versions are not changed, because a button works only for the version that it was made for, and the
+    buttons on the player's screen must keep working.
+    """
     if ids:
         tx.execute(_CLEAR_DRAFTS, {"ids": sorted(ids)})
 
@@ -123,7 +130,7 @@ def _stored_state_query(dialect: str) -> AnySelect:
     same_message_query = select(guesses.c.id).where(
         guesses.c.chat_id == submission.chat_id, guesses.c.message_id == submission.message_id
     )
-    # Take the first match: older versions accepted repeated guesses, so there may be several.
+    # Take the first match. There may be several, because older releases let a player repeat a guess.
     same_symbols_query = select(guesses.c.id).where(this_game, this_player, same_symbols)
     same_symbols_query = same_symbols_query.order_by(guesses.c.number).limit(1)
     draft_query = select(drafts.c.id).where(
@@ -131,8 +138,8 @@ def _stored_state_query(dialect: str) -> AnySelect:
         drafts.c.player_id == submission.player_id,
         drafts.c.symbols != "",
     )
-    # Use subqueries instead of joins, because PostgreSQL estimates 100 input rows, and would scan all guesses to join
-    # them.
+    # Use subqueries instead of joins. PostgreSQL assumes that the JSON parameter holds 100 rows, however few it has,
+    # and to join that many rows it would scan the whole `guesses` table.
     return (
         select(players.c.pace_tokens, players.c.pace_at, players.c.pace_told, players.c.daily)
         .add_columns(same_message_query.scalar_subquery().label("first"))

@@ -1,9 +1,10 @@
 """`Guesses.submit` admits a guess: it checks the guess, and stores it exactly once under the id that its job will have.
 
-The row is written in the caller's transaction. After the commit, the caller passes the receipt's job to `Bursts`, which
-enqueues it. If the process dies in between, the job is rebuilt from the row.
+The row is written in the caller's transaction. `submit` returns a `Receipt`, which includes the job that will score the
+guess. After the commit, the caller passes that job to `Bursts`, which enqueues it. If the process dies between the
+commit and the enqueue, the job is rebuilt from the row.
 
-`game.admission` decides whether a guess counts, and `play.actions` whether the player may play. The SQL is in
+`game.admission` decides whether a guess counts, and `play.actions` decides whether the player may play. The SQL is in
 `guess_queries`.
 """
 
@@ -54,7 +55,7 @@ class Guesses:
     tz: str = "UTC"
 
     def submit(self, game: GameView, player: Player, symbols: Sequence[str], source: Source) -> Receipt:
-        """Admit ``symbols`` as the player's next guess in ``game``, and empty their draft.
+        """Admit ``symbols`` as the player's next guess in ``game``, and empty the draft that they compose with buttons.
 
         This is idempotent: submitting the same message again returns the original receipt, regardless of what has
         happened since.
@@ -67,9 +68,10 @@ class Guesses:
             AlreadySolved: the player has solved the daily puzzle, even if that guess has not been scored yet.
             OutOfGuesses: the player has no guesses left.
             AlreadyTried: the player has made this guess before. The repeated guess still counts against the rate limit.
-            TooFast: the rate limit is exceeded. The rate limiter's state was updated, so commit the transaction.
-            TryAgain: another transaction already stored a guess for this message.
-                Let this exception propagate to `Store.transact`.
+            TooFast: the rate limit is exceeded. The refusal has updated the player's rate limit state in the database,
+                so the caller must still commit the transaction.
+            TryAgain: another transaction already stored a guess for this message. Let this exception propagate to
+                `Store.transact`, which retries the transaction.
         """
         guess = "".join(check_guess(symbols, game.keyboard))
         [result] = self.submit_many([Submission(game.id, player.id, guess, source)])
@@ -80,9 +82,9 @@ class Guesses:
     def submit_many(self, submissions: Sequence[Submission]) -> list[Receipt | GuessRefused]:
         """Admit guesses from distinct messages in order, using a constant number of SQL statements.
 
-        Each guess is judged as if the earlier ones were already written. The games are locked first, so only one
-        transaction at a time admits guesses to a game. A guess's ``ordinal`` records the order of admission. Its id
-        cannot serve that purpose, because ids follow that order only within one process.
+        Each guess is judged as if the earlier guesses of the batch were already stored. The games are locked first, so
+        only one transaction at a time admits guesses to a game. A guess's ``ordinal`` records the order of admission.
+        The guess's id cannot record that order, because ids are in order only if the same process created them.
 
         Returns:
             For each submission, its receipt or the refusal that `submit` would raise.
@@ -158,9 +160,9 @@ class Source:
     """The message that carried a guess. Its chat and message id are the idempotency key.
 
     Attributes:
-        message_id: negative for a guess composed with buttons (see `drafts`) or made in the app (see `app_keys`).
-        at: the message's date, in aware UTC. The rate limit is measured at this time, which also determines the day
-            of a daily puzzle.
+        message_id: negative for a guess composed with buttons (see `draft_edits`) or made in the app (see `app_keys`).
+        at: the message's date, in aware UTC. The rate limiter uses this time instead of the time of processing. This
+            time also determines which day's puzzle a daily guess belongs to.
         thread_id: the forum topic, or 0.
         update_id: the update that carried the message, if any.
         in_app: the guess was made in the Mini App, so its result is not sent to any chat.

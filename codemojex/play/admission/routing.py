@@ -42,7 +42,7 @@ def destinations(sender: SenderState, at: datetime, tz: str, *, private: bool) -
 def find_room(
     tx: Connection, player_id: int, chat: Room, at: datetime, tz: str, sender: SenderState | None = None
 ) -> Room:
-    """Return the room that the player's guess goes to: their unfinished daily, their active room, or ``chat``.
+    """Return the room for the player's guess: their unfinished daily, their active friends' room, or else ``chat``.
 
     Args:
         chat: the room of the chat that the guess was sent in.
@@ -71,7 +71,9 @@ class Intent(Enum):
     GUESS = auto()
     """The number of emojis equals the length of the code."""
     PARTIAL = auto()
-    """The emojis are a guess only if they exactly fill the player's unpinned positions."""
+    """The number of emojis differs from the length of the code. They are a guess only if the player has pinned symbols
+    at some positions, and the emojis exactly fill the remaining positions.
+    """
 
 
 def classify_intent(symbols: Sequence[str], keyboard: Keyboard) -> Intent:

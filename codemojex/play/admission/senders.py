@@ -24,7 +24,7 @@ class SenderState:
         reachable: they have not blocked the bot.
         daily: the date of the daily puzzle that they have started and not left, if any.
         is_in_room: they are in a friends' room.
-        has_pins: they have pins in an open game.
+        has_pins: they have pinned a symbol in an open game. A pin keeps that symbol at one position in every guess.
     """
 
     profile: Mapping[str, Any] | None = None
@@ -34,7 +34,11 @@ class SenderState:
     has_pins: bool = False
 
     def qualifies_for_fast_path(self, person: Person) -> bool:
-        """Return whether the player is reachable, has no pins or friends' room, and is stored with this profile."""
+        """Return whether the fast path in `batches` can handle this player's guesses.
+
+        The player must be reachable, must have no pins, and must not be in a friends' room. Their stored profile must
+        also match ``person``.
+        """
         return (
             self.reachable and not (self.is_in_room or self.has_pins) and self.profile == profile_of(person)
         )

@@ -24,7 +24,7 @@ class UpdateKey:
     """Identifies an update by its id and, for a message, by its chat and message id.
 
     Attributes:
-        kind: such as ``message``; untrusted text.
+        kind: the type of the update, such as ``message``. It is untrusted text.
         chat_id, message_id: for messages only. They are needed because Telegram has been seen to deliver one message
             under two update ids.
         thread_id: the message's topic, or 0.
@@ -116,14 +116,17 @@ def quarantine_update(
 
 
 HELD_MARKER = "waits for a lock that somebody keeps"
-"""The stored ``error`` that marks a row of `poison` as held for later processing.
+"""The value of ``error`` that marks a row of the `poison` table as a held update.
+
+That table stores the updates that could not be processed. A held update is one that the bot will try again, for example
+because its player's row was locked.
 
 Earlier releases write and match this exact text, so it must not be reworded.
 """
 
 
 def hold_update(tx: Connection, key: UpdateKey, raw: str, now: datetime) -> None:
-    """Hold an update in the database until it can be processed, so that it can be acknowledged now."""
+    """Store an update that must be processed later, so that the bot can acknowledge it to Telegram now."""
     record(tx, key, "waiting", now)
     quarantine_update(tx, key.update_id, HELD_MARKER, raw, now)
 
@@ -135,7 +138,7 @@ def held_updates(tx: Connection) -> list[str]:
 
 
 def release_held(tx: Connection, ids: Collection[int]) -> None:
-    """Release these updates if they are held, so that they can be processed as new ones."""
+    """Delete the stored records of those updates among ``ids`` that are held, so that they can be processed as new."""
     statement = delete(poison).where(poison.c.error == HELD_MARKER, in_list(poison.c.update_id, "ids"))
     released_ids = list(tx.execute(statement.returning(poison.c.update_id), {"ids": ids}).scalars())
     tx.execute(delete(updates).where(in_list(updates.c.update_id, "ids")), {"ids": released_ids})
