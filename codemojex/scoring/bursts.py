@@ -151,7 +151,7 @@ class Bursts:
         self._wakeup.set()
 
     def held(self) -> int:
-        """Return the number of guesses in memory, to which the limit `BurstLimits.held` applies."""
+        """Return the number of guesses in memory, which is at most `BurstLimits.held`."""
         return len(self._buffer.ids)
 
     def failing_s(self) -> float:
@@ -209,13 +209,11 @@ class Bursts:
         """Load the guesses that did not fit in the buffer, oldest first, once the buffer is at most half full."""
         buffer, limits = self._buffer, self._limits
         while buffer.overflowed and not self._stop.is_set() and len(buffer.ids) <= limits.held // 2:
-            free_capacity = limits.held - len(buffer.ids)
             # The query may miss a guess that is committed while it runs. `add` buffers guesses only while `overflowed`
             # is false, so clear that flag before the query.
             buffer.overflowed = False
-            limit = free_capacity + len(buffer.ids)
             try:
-                rows = await self._store.read(partial(enqueued_queries.find_unqueued, limit=limit))
+                rows = await self._store.read(partial(enqueued_queries.find_unqueued, limit=limits.held))
             except StoreDown as error:
                 buffer.overflowed = True
                 log.warning(
@@ -227,8 +225,10 @@ class Bursts:
                 # Wake `run` so that it tries the query again. Nothing else would wake it if no new guess arrives.
                 self._wakeup.set()
                 return
+            # Measure the room only now, because `add` may have buffered guesses during the query.
+            free_capacity = limits.held - len(buffer.ids)
             new_rows = [row for row in rows if row.id not in buffer.ids]
-            buffer.overflowed = buffer.overflowed or len(new_rows) > free_capacity or len(rows) >= limit
+            buffer.overflowed = buffer.overflowed or len(new_rows) > free_capacity or len(rows) >= limits.held
             self._append(new_rows[:free_capacity])
 
     async def _flush(self, shard: int) -> None:

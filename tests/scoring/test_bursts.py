@@ -135,6 +135,32 @@ async def test_guesses_that_overflow_the_buffer_are_read_from_the_database(store
         assert bursts.counts.enqueued == 90
 
 
+async def test_the_buffer_keeps_its_limit_when_guesses_arrive_while_it_is_refilled(
+    store, valkey_url, queue, monkeypatch
+):
+    items = await admit_guesses(await group(store, limits=high_limits()), 40)
+    arriving, sizes = [items[25:]], []
+    read = store.read
+
+    async def read_while_guesses_arrive(query):
+        if arriving:
+            bursts.add(arriving.pop())
+        return await read(query)
+
+    class WatchedLanes(GuessLanes):
+        async def enqueue_many(self, jobs):
+            sizes.append(bursts.held())
+            return await super().enqueue_many(jobs)
+
+    monkeypatch.setattr(store, "read", read_while_guesses_arrive)
+    async with await emq.connect(valkey_url) as conn:
+        bursts = Bursts(WatchedLanes(conn, queue), store, BurstLimits(held=20, mark_after_s=0.01))
+        async with running(bursts):
+            await until(lambda: bursts.counts.enqueued == 40, "every guess is enqueued")
+
+    assert max(sizes) == 20
+
+
 async def test_a_completed_guess_is_a_duplicate_on_the_bots_own_connection(store, server_url, queue):
     [item] = await admit_guesses(await open_table(store), 1)
     async with open_queue(server_url) as conn:
