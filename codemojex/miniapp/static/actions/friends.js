@@ -1,4 +1,4 @@
-/** Load the daily's results among friends, and add, invite and remove friends. */
+/** Load the daily's results among friends, add, invite and remove friends, and track the news from rivals. */
 
 import { isolate, t } from "../i18n.js";
 import { load, save } from "../platform/storage.js";
@@ -99,4 +99,19 @@ export function replaceLink() {
 function setFriends(friends) {
   latestRequest++;
   update({ friends });
+}
+
+/** Return a rivalry in which it is the player's turn, or else one whose latest result they have not seen. */
+export function rivalNews() {
+  const rivals = state.session?.rivals ?? [];
+  return (
+    rivals.find(({ turn }) => turn === "yours") ??
+    rivals.find(({ challenger, game_id: id }) => challenger && !state.seenDuels.includes(id))
+  );
+}
+
+export function showRivals() {
+  const seenDuels = state.session?.rivals.map(({ game_id: id }) => id) ?? [];
+  save("seenDuels", seenDuels);
+  update({ seenDuels, sheet: "rivals", toast: null });
 }

@@ -25,7 +25,8 @@ export function changeSetting(name, value) {
     if (state.session) update({ session: { ...state.session, checks_drafts: session.checks_drafts } });
     if (name !== "language") return;
     await applyLanguage(session.language);
-    update({ review: null }); // the server wrote it, and the settings' labels, in the previous language
+    // The server wrote it, and the settings' labels, in the previous language.
+    update({ review: null });
     await loadSettings();
   });
 }

@@ -63,7 +63,8 @@ export function connect() {
       if (reportIfFatal(error)) return closeStream();
       if (error.transient) return update({ connection: isMaintenance(error) ? "maintenance" : "offline" });
       update({ game: null, sheet: null, problem: { kind: "gone", detail: explain(error) } });
-      refreshSession(false); // the game may be gone because the player's data was deleted
+      // The game may be gone because the player's data was deleted.
+      refreshSession(false);
     },
   });
 }
@@ -132,7 +133,8 @@ function finish(game, showFinalRow) {
 function loadEnding(game) {
   loadStats();
   if (game.kind === "daily" || game.kind === "room" || game.rival) {
-    update({ friends: null }); // an earlier list lacks this game's result and players
+    // An earlier list lacks this game's result and players.
+    update({ friends: null });
     loadFriends();
   }
   // A review costs the server far more than a whole game, so it is loaded automatically only for new players,

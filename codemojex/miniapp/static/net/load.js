@@ -4,7 +4,8 @@ const SLOW_MS = 1000;
 const FORGET_AFTER_MS = 30_000;
 const PATIENCE = 4; // a result takes several steps on the server, and each waits about as long as a request
 const PROBE_AFTER_MS = 600;
-const MAX_PROBE_AFTER_MS = 8000; // the probe must be answered before the stream's connection times out
+// The probe must be answered before the stream's connection times out.
+const MAX_PROBE_AFTER_MS = 8000;
 const RESULT_WAIT_MS = 3000;
 const MAX_RESULT_WAIT_MS = 15_000;
 

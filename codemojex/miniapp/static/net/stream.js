@@ -12,7 +12,8 @@ import { backOff, minimumWaitMs } from "./retry.js";
 const CONNECT_TIMEOUT_MS = 10_000;
 const STALL_TIMEOUT_MS = 35_000; // the server sends a ping every 15 seconds, and answers a long poll within 25
 const STABLE_AFTER_MS = 5000;
-const POLL_GAP_MS = 400; // at most half of a player's rate limit, however busy the game is
+// At most half of a player's rate limit, however busy the game is.
+const POLL_GAP_MS = 400;
 
 /** Whether a long poll has overtaken a stream. The proxy is the same for every game, so this is never reset. */
 let buffered = false;

@@ -1,16 +1,16 @@
 /** A banner about something outside this screen that needs the player's attention. */
 
 import { isInGroup, playInChat } from "../actions/chat.js";
+import { rivalNews, showRivals } from "../actions/friends.js";
 import { giveUp, resume } from "../actions/games.js";
 import { isSending } from "../actions/guesses.js";
-import { rivalNews, showRivals } from "../actions/rivals.js";
 import { t } from "../i18n.js";
 import { close } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
 import { button, iconButton } from "./controls.js";
+import { rivalHeadline } from "./duel.js";
 import { compareOffer } from "./friends.js";
-import { rivalHeadline } from "./rivals.js";
 
 export function banner() {
   const { game, inviter, room, screen, session } = state;

@@ -1,5 +1,6 @@
-/** The card shown after a challenge or a rematch, with the winner and the total score. */
+/** The card of a duel, with the winner and the total score: after a challenge or a rematch, and in the list of rivals. */
 
+import { rematch } from "../actions/games.js";
 import { allowMessages, awaitsRival } from "../actions/messages.js";
 import { isolate, t } from "../i18n.js";
 import { hasWriteAccess } from "../platform/telegram.js";
@@ -7,7 +8,7 @@ import { h } from "../ui/dom.js";
 import { duelVerdict } from "../wording.js";
 import { button, card, spoken } from "./controls.js";
 
-/** @import { Duel, DuelSide, Ending, Game } from "../types.js" */
+/** @import { Duel, DuelSide, Ending, Game, Rivalry } from "../types.js" */
 /** @import { Child } from "../ui/dom.js" */
 
 /**
@@ -33,7 +34,7 @@ export function duelCard(game, { duel }) {
  * @param {Duel} duel
  * @param {Child} [footer]
  */
-export function duelView(name, duel, footer) {
+function duelView(name, duel, footer) {
   const { wins, losses, draws } = duel.score;
   return h(
     "section.card.duel",
@@ -64,4 +65,24 @@ function side(name, { cracked, guesses, hints }) {
     h("small", {}, cracked ? t("guess-count", { n: guesses }) : t("duel-missed")),
     cracked && hints > 0 && h("small", {}, t("duel-hints", { n: hints })),
   );
+}
+
+/**
+ * List the recent rivals, each with the latest duel and a button for the next game.
+ * @param {Rivalry[]} rivals
+ */
+export const rivalsList = (rivals) => rivals.map((each) => duelView(each.name, each.duel, nextMove(each)));
+
+/** @param {Rivalry} rivalry */
+export function rivalHeadline({ name, duel, turn }) {
+  return turn === "yours" ? t("rivals-your-turn", { name: isolate(name) }) : duelVerdict(name, duel);
+}
+
+/** @param {Rivalry} rivalry */
+function nextMove({ name, game_id: id, turn }) {
+  if (turn === "theirs") return h("p.muted.small", {}, t("rematch-pending", { name: isolate(name) }));
+  const play = () => rematch(id, name);
+  return turn === "yours"
+    ? button("primary", t("rivals-play"), play)
+    : button("secondary", t("rematch"), play);
 }

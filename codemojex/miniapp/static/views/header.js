@@ -1,7 +1,7 @@
 /** The top bar: the wordmark, the current game, guesses left, the timer and the connection. */
 
+import { rivalNews } from "../actions/friends.js";
 import { goBack, showSheet } from "../actions/navigation.js";
-import { rivalNews } from "../actions/rivals.js";
 import { formatDay, formatDuration, t } from "../i18n.js";
 import { ownGuesses } from "../logic/snapshots.js";
 import { msUntil } from "../net/api.js";

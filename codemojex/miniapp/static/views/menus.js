@@ -1,16 +1,16 @@
 /** The contents of the sheets that list games, levels and other commands. */
 
 import { playInChat } from "../actions/chat.js";
+import { rivalNews, showRivals } from "../actions/friends.js";
 import { chooseLevel, play, playDaily, playInGroup, playWith, resume } from "../actions/games.js";
 import { showSheet } from "../actions/navigation.js";
-import { rivalNews, showRivals } from "../actions/rivals.js";
 import { showRoom } from "../actions/room.js";
 import { isolate, levelName, modeDescription, modeName, t, themeName } from "../i18n.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
 import { icon } from "../ui/icons.js";
 import { button, menuItem, segmented } from "./controls.js";
-import { rivalHeadline } from "./rivals.js";
+import { rivalHeadline } from "./duel.js";
 
 /** @import { Session } from "../types.js" */
 

@@ -10,10 +10,10 @@ import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { describeHint } from "../wording.js";
 import { button, iconButton, toastView } from "./controls.js";
+import { rivalsList } from "./duel.js";
 import { friendsSheet, manageFriendsSheet } from "./friends.js";
 import { help } from "./help.js";
 import { gamesMenu, levelsMenu, mainMenu } from "./menus.js";
-import { rivalsList } from "./rivals.js";
 import { settingsSheet } from "./settings.js";
 import { statsSheet } from "./stats.js";
 
