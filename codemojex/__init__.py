@@ -1,5 +1,7 @@
 """A Mastermind-style Telegram game."""
 
-from codemojex.compat import earlier_modules
+import sys
 
-__path__.append(earlier_modules(__name__))
+from codemojex.compat.aliases import AliasFinder
+
+sys.meta_path.insert(0, AliasFinder())  # keeps earlier releases' imports working

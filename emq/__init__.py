@@ -30,11 +30,12 @@ Pass every duration as a `timedelta`. A plain number also works. It means millis
 ``_ms`` and in a backoff function, and otherwise seconds.
 """
 
-import os
+import sys
 from importlib import import_module
 from typing import TYPE_CHECKING
 
 from .backoff import Backoff, doubling, exponential, fixed, full_jitter
+from .compat.aliases import ALIASES, AliasImporter
 from .connection.connector import Connector, connect
 from .errors import (
     Cancelled,
@@ -112,7 +113,7 @@ if TYPE_CHECKING:
 
 __version__ = "0.8.0"  # the Codemojex game reports this version too
 
-__path__.append(os.path.join(__path__[0], "compat", "modules"))  # keeps earlier releases' imports working
+sys.meta_path.insert(0, AliasImporter(ALIASES))  # keeps earlier releases' imports working
 
 __all__ = [  # noqa: RUF022 (the core API comes first)
     # The core API, as in the docstring

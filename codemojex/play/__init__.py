@@ -3,7 +3,3 @@
 Only `actions.runner` opens transactions; all other functions take an open one. A function that raises a refusal
 may already have written state that must persist, such as a rate limit, so the caller must still commit.
 """
-
-from codemojex.compat import earlier_modules
-
-__path__.append(earlier_modules(__name__))

@@ -2,4 +2,4 @@
 
 from codemojex.compat import earlier_names
 
-__getattr__ = earlier_names(__name__, "Announce", "ScoreCounts", "ScoreWorker")
+__getattr__ = earlier_names(__name__, "scoring", "Announce", "ScoreCounts", "ScoreWorker")

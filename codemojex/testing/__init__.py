@@ -4,7 +4,3 @@ The pytest plugin ``codemojex.testing.plugin`` provides the ``game`` fixture. It
 ``groups`` and ``participants`` modules, and ``docs/testing.md`` has an example. Importing this package loads neither
 the bot nor a database driver, so it does not slow down other tests.
 """
-
-from codemojex.compat import earlier_modules
-
-__path__.append(earlier_modules(__name__))

@@ -2,4 +2,4 @@
 
 from codemojex.compat import earlier_names
 
-__getattr__ = earlier_names(__name__, "ChatRef", "Room", "RoomKind", "enter", "room")
+__getattr__ = earlier_names(__name__, "play", "ChatRef", "Room", "RoomKind", "enter", "room")

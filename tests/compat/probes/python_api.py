@@ -30,6 +30,8 @@ MODULES = (
     "emq.testing",
     "codemojex.local.telegram",
     "codemojex.localtg",
+    "codemojex.testing.seats",
+    "codemojex.testing.table",
     *(
         f"codemojex.testing.{found.name}"
         for found in pkgutil.iter_modules(codemojex.testing.__path__)

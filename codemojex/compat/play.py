@@ -1,4 +1,4 @@
-"""Backward-compatible version of ``codemojex.play.guesses``, in which `Guesses.submit` is async."""
+"""The functions and classes of ``codemojex.play`` as early 0.1.0 had them: awaitable in an async transaction."""
 
 from __future__ import annotations
 
@@ -9,14 +9,24 @@ from datetime import datetime
 from sqlalchemy import Connection
 from sqlalchemy.ext.asyncio import AsyncConnection
 
-from codemojex.compat.transactions import AsyncTransaction
+from codemojex.compat.transactions import AsyncTransaction, awaitable_in_async
 from codemojex.play.admission import guesses
 from codemojex.play.admission.guesses import Limits, Receipt, Source
 from codemojex.play.outbox.outbox import Mint
+from codemojex.play.people import players
 from codemojex.play.people.players import Player
+from codemojex.play.rooms import games, rooms
 from codemojex.play.rooms.games import GameView
+from codemojex.play.rooms.rooms import ChatRef, Room, RoomKind  # noqa: F401 (`codemojex.play.rooms` exports them)
 
-__all__ = ["Guesses", "Limits", "Receipt", "Source"]
+enter = awaitable_in_async(rooms.enter)
+game = awaitable_in_async(games.game)
+is_known = awaitable_in_async(players.is_known)
+latest = awaitable_in_async(games.last_closed_game)
+open_game = awaitable_in_async(games.open_game)
+room = awaitable_in_async(rooms.room)
+running = awaitable_in_async(games.find_open_game)
+seen = awaitable_in_async(players.upsert_player)
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,5 +1,0 @@
-"""Backward-compatible alias that keeps ``codemojex.minting`` importable."""
-
-from emq import mint
-
-__all__ = ["mint"]

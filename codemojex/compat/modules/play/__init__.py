@@ -1,1 +1,0 @@
-"""Backward-compatible aliases for modules of early 0.1.0. This folder is on ``codemojex.play.__path__``."""

@@ -1,5 +1,0 @@
-"""A backward-compatible alias that keeps imports from ``emq.admin`` working."""
-
-from emq.queue.admin import Admin
-
-__all__ = ["Admin"]

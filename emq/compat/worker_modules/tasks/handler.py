@@ -1,5 +1,0 @@
-"""A backward-compatible alias that keeps imports from ``emq.worker.tasks.handler`` working."""
-
-from emq import tasks
-
-__all__ = ["tasks"]
