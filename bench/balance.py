@@ -195,7 +195,9 @@ ratings and targets use. A level's target is the careful player's mean number of
 
 ## The daily with the board's check
 
-A player who remembers two answers repairs a marked draft once, without hints. Ratings and targets assume no check.
+These simulated players remember their last two answers, and take no hints.
+When the board marks a row that their draft contradicts, they replace the draft once.
+Ratings and targets assume that players do not use this check.
 
 {helped_table}
 

@@ -58,7 +58,7 @@ groups:
           severity: page
         annotations:
           summary: More than 5% of the Mini App's API requests fail on the server
-          description: "Check `codemojex_miniapp_errors_total` for the reason, then `/ready` and the bot's log."
+          description: "Check `codemojex_miniapp_errors_total` for the reason. `server_full` means that the bot is overloaded and refuses newcomers. For any other, check `/ready` and the bot's log."
       - alert: DiskFull
         expr: min by (part) (codemojex_disk_free_bytes) < 500e6
         for: 2m
