@@ -156,10 +156,11 @@ class Wire(asyncio.Protocol):
             return exchange.replies
         except asyncio.CancelledError:
             self.is_retired = True
-            # Drop the commands that have not been written, if possible. That is not possible once an exchange without
-            # `max_unanswered` has begun to write, because its first write adds an entry to `_recipients` for every one
-            # of its commands. If it then left some commands out, their entries would take the replies of later
-            # exchanges.
+            # Drop the cancelled exchange's unwritten commands, unless `_recipients` already expects replies to them.
+            # Dropped commands get no replies, so this exchange would then be given the replies of later exchanges.
+            # With `max_unanswered`, an exchange adds one entry to `_recipients` as it writes each command, so dropping
+            # the rest is always safe. Without it, the first write adds the entries for all the commands, so dropping
+            # is safe only before that write.
             if max_unanswered or not exchange.expected:
                 exchange.parts, exchange.next_part = iter(()), None
             raise

@@ -60,10 +60,12 @@ class Receipts:
     async def check(self, rows: Sequence[Row]) -> list[Fate]:
         """Return the fate of each row's job, and write a receipt for each job that exists.
 
-        All rows must belong to the same queue.
+        All rows must belong to the same queue. If the server account is not allowed to use receipts, every row's fate
+        is `Fate.UNKNOWN`.
 
         Raises:
-            EmqError: the queue's server is unavailable, or fails to write the receipts.
+            EmqError: the queue's server is unavailable, or fails to write the receipts for a reason other than the
+                account's permissions.
 
         Source: lua/receipts.lua
         """

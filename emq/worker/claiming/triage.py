@@ -13,7 +13,10 @@ from ..settling.completer import Completer
 from ..settling.endings import Ending
 
 SUSPECT_AFTER_EXPIRIES = 2
-"""A job is a suspect after this many expired leases. A single expiry usually means a killed worker, not a bad job."""
+"""A job is a suspect after this many expired leases. A single expiry usually means a killed worker, not a bad job.
+The exception is a job with a single attempt that ``rerun_interrupted`` allows to run again: one expiry is enough to
+make it a suspect.
+"""
 
 ALONE_AFTER_EXPIRIES = 5
 """A suspect runs with no other job in its process after this many expired leases. It runs alone sooner if one more

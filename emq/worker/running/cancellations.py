@@ -62,7 +62,11 @@ async def _check_running_jobs(queue: Queue, dispatcher: Dispatcher) -> None:
 
 
 def _stopping_jobs(dispatcher: Dispatcher) -> list[tuple[str, int, str]]:
-    """Return the id, token and group of each job in a lane whose handler is still running after it lost its lease."""
+    """Return the jobs that must keep their places in their lanes until their handlers stop, as (id, token, group).
+
+    These jobs have lost their leases, for example by being cancelled, but their handlers are still running. A job
+    without a lane is left out, because it has no place to keep.
+    """
     jobs = [(job, job.lease) for call in dispatcher.running for job in call.jobs]
     withheld = [(ending.job, ending.lease) for ending in dispatcher.settler.withheld]
     stopping = [job for job, lease in (*jobs, *withheld) if lease is None or not lease.held]

@@ -415,9 +415,14 @@ class Dispatcher:
             call.set_timer(call.timeout_s, self._time_out, slot)
 
     async def _mark_running(self, call: Call) -> None:
-        """Mark a job as started on the server, although its handler has already been called.
+        """Record on the server that a job has started, from within the job's running handler.
 
-        If marking fails, the job is released, and `Later` is raised to end the handler.
+        A job with a single attempt is normally marked as started before its handler is called. This method is for the
+        two cases in which the mark comes later. Either the worker learns only from the handler that the job has a
+        single attempt, or the job's first checkpoint was meant to set the mark but was not stored.
+
+        Raises:
+            Later: the job could not be marked, and has been released back to the queue. The exception ends the handler.
         """
         self._hold_back(call)
         if not await self._mark_started(call):

@@ -26,8 +26,8 @@ from .health import STUCK_AFTER_LEASES
 from .slots import slot_for_task
 
 SAMPLE_INTERVAL_S = 0.1
-"""How often the guard checks the event loop while the worker holds jobs. While the worker is idle, the guard checks
-only six times per lease duration.
+"""How often the guard checks the event loop while the worker holds jobs. If a sixth of the lease duration is shorter,
+the guard uses that interval instead. While the worker is idle, the guard always checks six times per lease duration.
 """
 
 BLOCKED_THRESHOLD_S = 0.2
