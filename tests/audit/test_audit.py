@@ -121,6 +121,7 @@ async def test_game_in_progress_has_no_violations(store):
 SIDE_EFFECTS = {"finish_wrong", "finish_missing"}
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", DAMAGE)
 async def test_injected_violation_fails_only_the_matching_check_and_includes_a_sample(store, name):

@@ -105,6 +105,7 @@ _SIDE_EFFECTS = {
 }
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("name", MULTIPLAYER_DAMAGE)
 async def test_injected_violation_fails_only_the_matching_check(store, name):
     table, puzzle = await _play_games(store)
@@ -118,6 +119,7 @@ async def test_injected_violation_fails_only_the_matching_check(store, name):
     assert found.promise.endswith(".")
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("values", "who"),
     [

@@ -18,6 +18,8 @@ from tests.play.makers import ADA, BO, CY, FAR, NEAR, SECRET, T0, mint, puzzle
 pytestmark = pytest.mark.slow
 
 
+@pytest.mark.thorough
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("since", [None, T0 - timedelta(days=400)], ids=["full", "incremental"])
 async def test_slices_report_the_same_as_one_snapshot(store, monkeypatch, since):
     await populate(store, Population(30, daily_share=0.5, yesterday_share=0.9, now=T0))

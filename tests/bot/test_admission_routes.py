@@ -363,6 +363,7 @@ def _admitted(tables: Tables) -> list[tuple[Any, ...]]:
     return sorted(tuple(row[name] for name in columns) for row in tables["guesses"])
 
 
+@pytest.mark.sampled(6)
 @pytest.mark.parametrize(("prepare", "batched"), CASES)
 async def test_every_route_gives_a_guess_the_same_outcome(harness, monkeypatch, prepare, batched):
     guesses = await prepare(harness)

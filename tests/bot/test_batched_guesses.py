@@ -110,6 +110,7 @@ async def _clear_database(store: Any) -> None:
     await store.transact(empty)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(8))
 async def test_batched_guesses_give_the_same_rows_as_individual_ones(store, monkeypatch, seed):

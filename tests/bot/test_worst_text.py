@@ -17,6 +17,7 @@ from tests.support.statements import rows
 pytestmark = pytest.mark.slow
 
 
+@pytest.mark.sampled(4)
 @pytest.mark.parametrize(
     ("database_url", "filler"),
     [

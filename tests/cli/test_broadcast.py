@@ -84,6 +84,8 @@ async def test_text_from_standard_input_is_sent_with_the_yes_flag(cli, store):
     assert await store.read(broadcasts.is_running)
 
 
+@pytest.mark.thorough
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("answer", "sent", "piped"),
     [(b"y\n", True, False), (b"\n", False, False), (b"y\n", True, True)],

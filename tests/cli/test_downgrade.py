@@ -44,6 +44,7 @@ def in_a_terminal(folder, url, typed, *words):
     return done.returncode, done.stderr
 
 
+@pytest.mark.thorough
 def test_the_backup_restores_what_a_downgrade_deleted_even_after_a_second_one(own_database_url, tmp_path):
     def run(*words):
         done = run_codemojex(*words, "--json", home=tmp_path, DATABASE_URL=own_database_url)
@@ -89,6 +90,8 @@ def test_a_downgrade_that_has_nothing_to_do_makes_no_backup(sqlite_url, tmp_path
         assert (done.returncode, list(tmp_path.rglob("*.backup"))) == (code, [])
 
 
+@pytest.mark.thorough
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("typed", [b"\n", b"no\n", b"\x04"], ids=["enter", "no", "end of input"])
 def test_in_a_terminal_a_downgrade_lists_its_losses_and_needs_a_yes(sqlite_url, tmp_path, typed):
     code, prompt = in_a_terminal(tmp_path, sqlite_url, typed)
@@ -98,6 +101,7 @@ def test_in_a_terminal_a_downgrade_lists_its_losses_and_needs_a_yes(sqlite_url, 
     assert list(tmp_path.rglob("*.backup")) == []
 
 
+@pytest.mark.thorough
 def test_the_prompt_lists_only_the_losses_of_this_downgrade_and_yes_skips_it(sqlite_url, tmp_path):
     code, prompt = in_a_terminal(tmp_path, sqlite_url, b"y\n", "--to", "0.2.0")
     assert (code, revision.revision_at(sqlite_url)) == (0, "0030")
@@ -110,6 +114,7 @@ def test_the_prompt_lists_only_the_losses_of_this_downgrade_and_yes_skips_it(sql
     assert revision.revision_at(sqlite_url) == "0024"
 
 
+@pytest.mark.thorough
 def test_a_downgrade_to_0_5_says_that_it_deletes_the_contests(own_database_url, tmp_path):
     code, prompt = in_a_terminal(tmp_path, own_database_url, b"y\n", "--to", "0.5.0")
 

@@ -43,6 +43,7 @@ def test_play_does_not_migrate_an_unclaimed_database_with_real_players(short_fol
         assert connection.execute("SELECT name FROM sqlite_master").fetchall() == [("players",)]
 
 
+@pytest.mark.thorough
 def test_play_uses_and_reopens_a_database_of_its_own(short_folder, database_url):
     for _ in range(2):
         done = run_codemojex("play", home=short_folder, stdin="/new\n", DATABASE_URL=database_url)

@@ -40,6 +40,7 @@ async def is_understood(game, player, data):
     return COMMANDS.get(data, data).split()[0] in internals.bot_commands() and reason not in NOT_UNDERSTOOD
 
 
+@pytest.mark.thorough
 async def test_frozen_buttons_have_the_same_effects_as_in_their_release(game):
     changed = missing(await button_effects.describe(game, WITH_EFFECTS), "button_effects")
 

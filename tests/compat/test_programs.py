@@ -10,7 +10,7 @@ from tests.compat.frozen import FOLDER
 from tests.docs.files import PAGES as CURRENT_PAGES
 from tests.docs.reader import BLOCK, Reader
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.thorough]
 
 
 PAGES = {

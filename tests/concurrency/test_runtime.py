@@ -29,6 +29,7 @@ def nothing_frozen() -> Iterator[None]:
     gc.freeze()
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @pytest.mark.usefixtures("nothing_frozen")
 def test_reduced_gc_freezes_existing_objects_until_the_block_ends() -> None:

@@ -144,6 +144,7 @@ def is_costly_repeat(command: Command) -> bool:
     return command != next(other for other in scripts if other.words == command.words)
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.slow
 @each_page
 async def test_shell_blocks_run(page, operator, sqlite_url, request):

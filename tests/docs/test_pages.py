@@ -21,7 +21,15 @@ def _name(page: Path) -> str:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("page", [page for page in PAGES if "\nimport emq\n" in page.read_text()], ids=_name)
+@pytest.mark.parametrize(
+    "page",
+    [
+        pytest.param(page, marks=() if _name(page) == "docs/emq/README.md" else pytest.mark.thorough)
+        for page in PAGES
+        if "\nimport emq\n" in page.read_text()
+    ],
+    ids=_name,
+)
 def test_page_examples_run_and_print_the_documented_output(page, tmp_path):
     with temporary_server() as url:
         Reader(tmp_path, url).run_page(page.read_text())

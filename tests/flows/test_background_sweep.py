@@ -15,6 +15,7 @@ from codemojex.upkeep.queries import future_times
 from tests.support.waiting import until
 
 
+@pytest.mark.thorough
 @pytest.mark.realtime
 @pytest.mark.game(sweep_seconds=Settings.model_fields["sweep_seconds"].default)
 async def test_the_sweep_ends_expired_games_by_itself_at_its_default_interval(game):

@@ -90,6 +90,7 @@ def max_per_minute(times: list[datetime]) -> int:
     return max(sum(timedelta(0) <= other - at < timedelta(minutes=1) for other in times) for at in times)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("admin", "supergroup"),
     [

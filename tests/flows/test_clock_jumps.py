@@ -60,6 +60,7 @@ def logged(game: Game) -> list[str]:
     return re.findall(r"clock\.jump\w+", game.log.stream.getvalue())
 
 
+@pytest.mark.thorough
 async def test_a_group_keeps_playing_after_the_clock_steps_back(game, system):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new 15")
@@ -83,6 +84,7 @@ async def test_the_app_opens_after_the_clock_steps_back(game, system):
     assert app.board.ending.won
 
 
+@pytest.mark.thorough
 async def test_brief_forward_clock_jump_deletes_no_data_and_ends_no_game(game, system):
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
     for _ in range(2):
@@ -103,6 +105,7 @@ async def test_brief_forward_clock_jump_deletes_no_data_and_ends_no_game(game, s
     await game.ends_well()
 
 
+@pytest.mark.thorough
 async def test_bot_that_restarts_during_a_clock_jump_ends_no_game(deploy, system):
     async with deploy() as game:
         await (await game.person("Ada")).says("/daily")
@@ -157,6 +160,7 @@ async def test_a_group_keeps_playing_after_a_wrong_time_was_accepted_and_correct
     assert played.closes_at < game.clock() + HOUR
 
 
+@pytest.mark.thorough
 async def test_a_cached_membership_expires_when_the_clock_is_corrected(game, system):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new 15")

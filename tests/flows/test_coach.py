@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from codemojex.testing.waiting import until_none
 from tests.support.wording import has_message, level_name, message_text, option_name
 
@@ -9,6 +11,7 @@ NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍋🍉🍎🍌🍇🍓"
 
 
+@pytest.mark.thorough
 async def test_coach_gives_tips_during_a_game_and_a_review_after_it(game):
     """In a game the coach gives the number of possible codes and one deduction. Later it reviews each guess."""
     ada = await game.person("Ada")

@@ -48,6 +48,7 @@ FIFTEEN_DAYS = [
 CHAMPIONS = {7: "Bo", 14: "Ada Di"}
 
 
+@pytest.mark.thorough
 async def test_five_people_keep_their_habits_for_fifteen_days(game):
     group = await game.group("Fruit", "Bo", "Cy", "Di", "Ed", admins=["Ada"])
     ada, bo, cy, di, ed = group.participants.values()
@@ -119,6 +120,7 @@ async def test_play_on_an_earlier_releases_post_lasts_one_day_and_its_crown_coun
     assert days_won(group.last) == "Bo 2"
 
 
+@pytest.mark.thorough
 @pytest.mark.game(games_kept_days=1)
 async def test_top_shows_days_without_a_post_beside_the_races_even_after_retention(game):
     group = await game.group("Fruit", "Ada", "Bo", "Cy")
@@ -142,6 +144,7 @@ async def test_top_shows_days_without_a_post_beside_the_races_even_after_retenti
     assert not has_message(group.last, "contest-title")
 
 
+@pytest.mark.thorough
 async def test_a_failed_daily_keeps_the_streak_and_a_day_without_a_result_ends_it(game):
     group = await contest(game, "Ada")
     await play(group.ada, 0)
@@ -176,6 +179,7 @@ async def test_a_midnight_post_gets_yesterday_by_an_edit_after_the_grace_period(
     assert await LeakScan(game).look() == []
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("resume", ["tap", "command", "setting", "result"])
 async def test_posts_pause_after_seven_idle_ones_and_resume(game, resume):
     group = await contest(game, "Bo")
@@ -207,6 +211,7 @@ async def test_the_post_that_turning_them_on_sends_is_the_first_of_the_seven(gam
     assert sum(has_message(text, "post-over") for text in group.texts) == 7
 
 
+@pytest.mark.thorough
 async def test_a_members_result_on_the_last_post_calls_the_pause_off(game):
     group = await contest(game, "Bo", hour="00:00")
     for _ in range(7):
@@ -219,6 +224,7 @@ async def test_a_members_result_on_the_last_post_calls_the_pause_off(game):
     assert "December 8" in group.last
 
 
+@pytest.mark.thorough
 @pytest.mark.game(miniapp=True)
 async def test_the_posts_app_link_counts_as_play_for_members_of_the_group_only(game):
     group = await contest(game, "Ada")

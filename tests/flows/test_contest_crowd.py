@@ -24,6 +24,7 @@ NAMES = (
 )
 
 
+@pytest.mark.thorough
 @pytest.mark.game(at=MONDAY, secret=None, usual="", strict=True)
 async def test_the_post_stays_short_and_its_edits_are_merged(game):
     group, transact = await contest(game), game.app.store.transact

@@ -117,6 +117,7 @@ async def test_daily_with_a_setting_offers_that_setting(game, argument):
     assert not group.saw("December 1")
 
 
+@pytest.mark.thorough
 @pytest.mark.game(at=MONDAY, secret=None, usual="", miniapp=True)
 @pytest.mark.parametrize("language", LANGUAGES)
 async def test_the_contests_screens_suit_a_phone(game, language):

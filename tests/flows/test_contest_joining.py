@@ -65,6 +65,7 @@ async def test_the_first_result_says_so_even_if_it_comes_days_after_joining(game
     assert has_message(group.bo.alone.last, "contest-first-result")
 
 
+@pytest.mark.thorough
 @with_app
 async def test_every_message_with_a_joining_button_or_link_says_that_it_joins(game):
     group = await contest(game)
@@ -137,6 +138,7 @@ async def test_a_launch_joins_once_so_a_reload_does_not_undo_leaving(game, way):
     ]
 
 
+@pytest.mark.thorough
 async def test_a_result_gives_the_players_rank_in_the_group(game, monkeypatch):
     group = await contest(game, "Ada", "Bo", "Cy")
     di, ed = await group.joins("Di"), await group.joins("Ed")
@@ -204,6 +206,7 @@ async def test_the_chosen_time_does_not_bring_back_a_deleted_post(game):
     assert len(sent(game, group)) == count
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("is_reported", [True, False])
 async def test_from_day_24_telegram_is_asked_once_a_day_about_members_who_still_play(
     game, monkeypatch, is_reported

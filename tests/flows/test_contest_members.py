@@ -14,6 +14,7 @@ from tests.support.wording import has_message, message_text, saw_message
 pytestmark = pytest.mark.game(at=MONDAY, secret=None, usual="", privacy=True)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("way", ["button", "command", "departure", "removal", "unannounced", "ban", "forget"])
 @pytest.mark.parametrize("button", [JOIN, PLAY])
 async def test_a_former_member_vanishes_from_the_post_and_is_not_listed_again(game, button, way):
@@ -121,6 +122,7 @@ async def test_each_topic_has_its_own_contest(game):
     assert "Bo" not in topic.texts[-2]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("how", [{}, {"new_first": True}, {"told": False}], ids=str)
 async def test_a_supergroup_keeps_the_members_the_table_and_the_streak(game, how):
     group = await contest(game, "Ada")

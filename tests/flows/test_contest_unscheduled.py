@@ -49,6 +49,7 @@ async def joined_group(game):
     return group
 
 
+@pytest.mark.thorough
 @pytest.mark.game(at=datetime(2026, 11, 30, 1, tzinfo=UTC), secret=None, usual="", privacy=True)
 async def test_an_evening_group_plays_for_fifteen_days_without_an_admin(game):
     """They meet at 20:00 in New York, fifty minutes after the previous puzzle has closed."""

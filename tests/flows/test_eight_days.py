@@ -130,6 +130,7 @@ async def later_day(game, day: int, ada: Visitor, bo: Visitor, cy: Visitor) -> N
         await bo_plays(20)
 
 
+@pytest.mark.thorough
 async def test_three_people_come_back_for_eight_days(game):
     visitors = {name: Visitor(game, await game.person(name)) for name in GUESSES}
 

@@ -40,6 +40,7 @@ async def report(game, days_later: int = 0) -> Engagement:
     return await engagement(game.app.store.read, game.clock() + timedelta(days=days_later), TZ)
 
 
+@pytest.mark.thorough
 async def test_new_players_return_after_a_calendar_day_and_after_a_week(game):
     ada, bo, cy, _, forgotten = [await start_daily(game, name) for name in ("Ada", "Bo", "Cy", "Dee", "Eve")]
     await forgotten.says("/privacy forget")
@@ -62,6 +63,7 @@ async def test_new_players_return_after_a_calendar_day_and_after_a_week(game):
     assert (await report(game, 24)).after_day == Returns(1, new_players=1, returned=0)
 
 
+@pytest.mark.thorough
 async def test_finished_dailies_count_for_seven_days(game):
     ada, bo, _ = [await start_daily(game, name) for name in ("Ada", "Bo", "Cy")]
     await play(ada)
@@ -72,6 +74,7 @@ async def test_finished_dailies_count_for_seven_days(game):
     assert [(await report(game, days)).dailies_this_week for days in (0, 5, 6, 7)] == [3, 3, 1, 0]
 
 
+@pytest.mark.thorough
 async def test_a_group_is_active_for_seven_days_after_someone_plays_there(game):
     racing, pressing, joined, idle = [
         await game.group(title, name, forum=title == "Race")
@@ -96,6 +99,7 @@ async def test_a_group_is_active_for_seven_days_after_someone_plays_there(game):
     assert [(await report(game, days)).groups_this_week for days in (0, 5, 6, 7)] == [3, 3, 1, 0]
 
 
+@pytest.mark.thorough
 @pytest.mark.game(at=datetime.now(UTC) - timedelta(days=4))
 async def test_the_command_prints_the_numbers_as_text_and_as_json(game, short_folder):
     ada, *_ = [await start_daily(game, name) for name in ("Ada", "Bo", "Cy")]

@@ -103,6 +103,7 @@ SITUATIONS = {
 }
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("name", SITUATIONS)
 async def test_no_button_is_refused_or_overwrites_a_result(game, monkeypatch, name):
     situation, explored = SITUATIONS[name]

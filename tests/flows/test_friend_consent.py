@@ -19,6 +19,8 @@ from tests.flows.friends import link_of, payload_in
 from tests.flows.steps import change_gate
 from tests.support.wording import has_message, message_text, saw_message
 
+pytestmark = pytest.mark.thorough
+
 STEPS, SEED = 120, 1
 NAMES = ("Ada", "Boris", "Cyril", "Dina", "Edith", "Farid")
 ROOM_MEMBERS = set(NAMES[:3])  # they are suggested to each other, so they can ask without a link

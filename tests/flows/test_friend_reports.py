@@ -78,6 +78,7 @@ async def test_one_tap_turns_the_messages_off_and_the_setting_turns_them_on(game
     assert len(reports_of(ada)) == 2
 
 
+@pytest.mark.thorough
 async def test_nothing_is_reported_about_a_player_who_is_not_a_friend(game):
     link, ada, bo, cy, di = await shared_daily(game, "Bo", "Cy", "Di", guesses=1)
     await bo.starts(link)  # he does not agree to compare
@@ -98,6 +99,7 @@ async def test_nothing_is_reported_about_a_player_who_is_not_a_friend(game):
     assert reports_of(ada) == []
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("answer", ["/friends", "/share", "/friends invite"])
 async def test_messages_stop_after_three_are_ignored_until_the_player_shows_interest(game, answer):
     link, ada, *friends = await shared_daily(game, "Bo", "Cy", "Di", "Ed", "Flo", guesses=1)
@@ -114,6 +116,7 @@ async def test_messages_stop_after_three_are_ignored_until_the_player_shows_inte
     assert ada.last == message_text("report-joined", name="Flo")
 
 
+@pytest.mark.thorough
 async def test_playing_the_daily_after_a_message_answers_it(game):
     ada, *friends = await registered(game, "Ada", "Bo", "Cy", "Di", "Ed")
     link = await link_of(ada)

@@ -192,6 +192,7 @@ async def test_a_full_list_refuses_new_friends_on_either_side(game, monkeypatch)
     assert await friend_names(game, ada) == ["Bo"]
 
 
+@pytest.mark.thorough
 async def test_days_won_count_hints_and_start_again_on_monday(game):
     ada, bo = await friends_of_ada(game, "Bo")
     await bo.says("/hint")

@@ -24,6 +24,7 @@ from tests.flows.random_play import RandomPlayers
 STEPS = 120
 
 
+@pytest.mark.thorough
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("seed", [1, 2])
 @pytest.mark.game(secret=None, dice=3)
@@ -128,6 +129,7 @@ async def test_leak_scan_finds_another_players_daily_guess_before_and_after_fini
     await check_both_scans()
 
 
+@pytest.mark.thorough
 @pytest.mark.game(at=TUESDAY_NOON, secret=None, dice=1, miniapp=True)
 async def test_leak_scan_ignores_a_sequence_that_two_players_reach_independently(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")

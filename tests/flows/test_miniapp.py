@@ -111,6 +111,7 @@ async def test_a_duel_and_its_rematch_work_between_the_app_and_the_chat(game):
     assert sent_to(game, bo) == []  # he never started the bot
 
 
+@pytest.mark.thorough
 async def test_rivalry_can_be_played_entirely_in_the_app(game):
     async def rivals(app):
         listed = (await app.client.call("GET", "api/session"))["rivals"]
@@ -167,6 +168,7 @@ async def test_a_link_from_the_app_also_works_when_pasted_into_the_chat(game):
     assert [each.name for each in app.room.members] == ["Ada", "Bo"]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("consent", ["start", "write access", "launch"])
 async def test_player_who_never_started_the_bot_gets_no_messages_until_they_consent(game, consent):
     ada, bo = await game.person("Ada"), await game.person("Bo")
@@ -320,6 +322,7 @@ async def test_a_game_moves_from_the_app_to_the_chat_and_back_with_its_notes(gam
     assert (sent_to(game, ada), ada.chat.buttons) == ([*before, "editMessageText"], [])
 
 
+@pytest.mark.thorough
 async def test_no_route_sends_a_chat_message_to_the_player_who_calls_it(game):
     await (await game.person("Ada")).starts()
     ada, listed = await every_route(game)

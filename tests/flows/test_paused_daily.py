@@ -47,6 +47,7 @@ async def test_a_daily_that_was_begun_in_the_mini_app_is_offered_too(game):
     assert has_message(ada.last, "refused-daily-paused")
 
 
+@pytest.mark.thorough
 async def test_it_is_not_offered_if_unopened_finished_or_over_or_in_a_group(game):
     group = await game.group("Fruit", "Bo")
     ada, bo, cy = await start_daily(game, "Ada"), await start_daily(game, "Bo"), await game.person("Cy")

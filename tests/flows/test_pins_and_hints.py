@@ -221,6 +221,7 @@ async def test_the_hint_is_offered_once_after_three_guesses_that_were_ruled_out(
     assert offers == [(number == 4, number == 4) for number in range(1, 6)]
 
 
+@pytest.mark.thorough
 @pytest.mark.game(acts_per_second=1, guesses_per_second=0)
 async def test_hints_in_game_after_game_are_rate_limited(game):
     ada = await game.person("Ada")

@@ -67,6 +67,7 @@ def example() -> str:
     return "\n".join(re.findall(r"```python\n(.*?)```", PAGE.read_text("utf-8"), re.DOTALL))
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @pytest.mark.parametrize("database", ["sqlite", "postgres"])
 def test_the_documented_examples_pass_on_each_database(tmp_path, database):
@@ -92,6 +93,7 @@ def test_the_plugin_works_with_pytest_asyncio_in_strict_mode(tmp_path):
     assert "1 passed" in result.stdout, result.stdout
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 def test_a_mismatched_event_loop_scope_fails_and_names_the_setting(tmp_path):
     result = run(tmp_path, FLOW, "-o", "asyncio_default_test_loop_scope=session")
@@ -104,6 +106,7 @@ def test_disabling_the_plugin_removes_the_game_fixture(tmp_path):
     assert "fixture 'game' not found" in result.stdout
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 def test_a_failing_test_shows_the_chat_transcript(tmp_path):
     flow = """
@@ -122,6 +125,7 @@ def test_a_failing_test_shows_the_chat_transcript(tmp_path):
         assert words in output
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 def test_a_logged_error_or_a_poison_update_fails_the_test(tmp_path):
     # One test logs an error, and the other injects an update that cannot be processed.
@@ -178,6 +182,7 @@ async def test_transcript_names_people_and_groups_from_the_first_line(game):
     assert lines[-1] == "Fruit | Cy #3: (Cy joined)"
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 def test_a_fault_that_never_fired_is_reported_without_failing_the_test(tmp_path):
     flow = """
@@ -199,6 +204,7 @@ def test_a_fault_that_never_fired_is_reported_without_failing_the_test(tmp_path)
     assert "test_fired" not in summary
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @pytest.mark.parametrize(("options", "has_debug_log"), [((), False), (("--log-level", "DEBUG"), True)])
 def test_a_failure_ends_with_the_transcript_and_has_the_debug_log_only_on_request(

@@ -27,6 +27,7 @@ async def stats_of(game, player):
     return await game.app.store.read(lambda tx: stats.stats(tx, player.id, "2026-11-30"))
 
 
+@pytest.mark.thorough
 async def test_a_player_is_ranked_after_ten_games_and_asked_once_to_show_their_name(game):
     """The global leaderboard names only players who consented. Each player is asked once."""
     ada, bo = await game.person("Ada"), await game.person("Bo")
@@ -58,6 +59,7 @@ async def test_a_player_is_ranked_after_ten_games_and_asked_once_to_show_their_n
     assert not has_message(ada.last, "ranked")
 
 
+@pytest.mark.thorough
 async def test_fewer_guesses_and_harder_levels_earn_more_rating_than_giving_up(game):
     """A rating depends on the level and the guesses used, and is provisional for ten games."""
     found = {}

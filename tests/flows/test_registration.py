@@ -60,6 +60,7 @@ async def ada(game):
     return ada
 
 
+@pytest.mark.thorough
 async def test_old_buttons_do_not_register_a_player(game, ada):
     keys = [data for played in game.games for data in keys_of(played)]
     for data in (*keys, *commands(without=STARTS), *WITH_ARGUMENTS, *OLD_BUTTONS):
@@ -67,6 +68,7 @@ async def test_old_buttons_do_not_register_a_player(game, ada):
         await assert_unknown(game, ada, data)
 
 
+@pytest.mark.thorough
 async def test_other_commands_and_messages_do_not_register_a_player(game, ada):
     for text in (*commands(without=STARTS | PREFERENCES), "/privacy export", "/nonsense", "thanks", WRONG):
         await ada.says(text)

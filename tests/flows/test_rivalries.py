@@ -55,6 +55,7 @@ async def stats_of(game, player):
     return await game.app.store.read(lambda tx: stats.stats(tx, player.id, "2000-01-01"))
 
 
+@pytest.mark.thorough
 async def test_new_player_gets_from_a_challenge_link_to_a_rematch_using_only_buttons(game):
     # Bo has never used the bot.
     ada, bo = await game.person("Ada"), await game.person("Bo")

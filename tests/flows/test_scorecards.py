@@ -38,6 +38,7 @@ async def test_the_share_button_of_a_daily_shares_that_day_with_its_hints(game):
     assert "+" not in url
 
 
+@pytest.mark.thorough
 async def test_a_group_win_is_shared_with_the_guesses_of_the_whole_group(game):
     group = await game.group("Fruit", "Ada", "Bo", "Cy")
     await group.ada.says("/new normal")

@@ -46,6 +46,7 @@ async def test_the_notification_waits_until_a_new_friend_has_finished(game):
     assert not saw_message(ada, "report-joined")
 
 
+@pytest.mark.thorough
 async def test_a_friend_who_has_not_played_is_told_that_it_is_their_turn(game):
     ada, bo, reminded, playing, opted_out = await friends_on_their_second_day(game, "Bo", "Cy", "Di", "Ed")
     await reminded.says("/daily remind 20:00")
@@ -70,6 +71,7 @@ async def test_a_lost_daily_calls_nobody(game):
     assert reports_of(bo) == []
 
 
+@pytest.mark.thorough
 async def test_a_friend_who_never_plays_is_called_three_times(game):
     ada, bo = await friends_on_their_second_day(game, "Bo")
 
@@ -81,6 +83,7 @@ async def test_a_friend_who_never_plays_is_called_three_times(game):
     assert [has_message(each.text, "report-last") for each in reports_of(bo)] == [False, False, True]
 
 
+@pytest.mark.thorough
 async def test_a_score_with_a_hint_has_one_form_everywhere(game):
     ada, bo = await friends_on_their_second_day(game, "Bo")
     await ada.says("/daily", "/hint")
@@ -97,6 +100,7 @@ async def test_a_score_with_a_hint_has_one_form_everywhere(game):
     assert "3/10 + 1 hint" in ada.last
 
 
+@pytest.mark.thorough
 async def test_a_lost_game_is_not_shared_as_a_score_to_beat(game):
     ada = await game.person("Ada")
     await lose_daily(ada)
@@ -109,6 +113,7 @@ async def test_a_lost_game_is_not_shared_as_a_score_to_beat(game):
     assert has_message(ada.last, "share-challenge-lost")
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("delay_minutes", [5, 35, 100])
 async def test_the_usual_reminder_keeps_its_time_for_a_player_who_answers_it(game, delay_minutes):
     ada = await game.person("Ada")
@@ -140,6 +145,7 @@ async def test_the_usual_reminder_follows_a_new_habit(game):
     assert has_message(ada.last, "remind-usual", time="20:00 UTC")
 
 
+@pytest.mark.thorough
 async def test_a_full_week_and_a_saved_streak_are_marked(game):
     ada = await game.person("Ada")
     marks = []

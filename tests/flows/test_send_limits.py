@@ -62,6 +62,7 @@ async def test_group_gets_at_most_one_board_or_result_update_every_three_seconds
     assert min(gaps) >= 2.9
 
 
+@pytest.mark.thorough
 async def test_flood_wait_in_one_chat_does_not_delay_other_chats(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")

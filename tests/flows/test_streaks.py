@@ -51,6 +51,7 @@ async def press_command(player, command: str) -> None:
     await player.presses(commands(player)[command])
 
 
+@pytest.mark.thorough
 async def test_daily_result_shows_the_chart_the_streak_and_the_time_of_the_next_puzzle(game):
     ada, ira = await game.person("Ada"), await game.person("Ира", language="ru")
     for _ in range(2):
@@ -75,6 +76,7 @@ async def test_daily_result_shows_the_chart_the_streak_and_the_time_of_the_next_
     assert [each["unix_time"] for each in result.entities if each["type"] == "date_time"] == [midnight]
 
 
+@pytest.mark.thorough
 async def test_a_loss_shows_the_code_to_that_player_and_is_marked_in_the_calendar(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/daily")

@@ -11,6 +11,7 @@ from tests.support.wording import has_message, message_text
 pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, usual="")
 
 
+@pytest.mark.thorough
 async def test_the_last_message_of_a_day_opens_the_puzzle_of_the_day_on_which_it_is_pressed(game):
     link, ada, friend, invited, reminded, loser = await shared_daily(game, "Bo", "Cy", "Di", "Ed", guesses=1)
     await invited.starts(link)
@@ -29,6 +30,7 @@ async def test_the_last_message_of_a_day_opens_the_puzzle_of_the_day_on_which_it
         assert player.chat.played.day == "2026-12-02"
 
 
+@pytest.mark.thorough
 async def test_the_friend_who_always_plays_first_keeps_getting_messages(game):
     ada, bo = await friends_on_their_second_day(game, "Bo")
     earlier_count = len(reports_of(ada))
@@ -44,6 +46,7 @@ async def test_the_friend_who_always_plays_first_keeps_getting_messages(game):
     assert has_message(ada.last, "report-lost", theirs="2 guesses", yours=1)
 
 
+@pytest.mark.thorough
 async def test_playing_again_resumes_paused_messages(game):
     ada, bo = await friends_on_their_second_day(game, "Bo")
     for _ in range(4):
@@ -59,6 +62,7 @@ async def test_playing_again_resumes_paused_messages(game):
     assert has_message(ada.last, "report-tied")
 
 
+@pytest.mark.thorough
 async def test_an_abandoned_daily_reveals_its_code_without_a_sound_or_a_rank(game):
     ada, bo = await start_daily(game, "Ada"), await start_daily(game, "Bo")
     played = ada.chat.played
@@ -92,6 +96,7 @@ async def test_stats_mention_points_and_the_rating_only_after_a_game_other_than_
     assert has_message(ada.last, "stats-totals")
 
 
+@pytest.mark.thorough
 async def test_the_board_shows_the_streak_and_the_friend_to_beat_until_the_player_finishes(game):
     ada, hinted, best, loser = await friends_on_their_second_day(game, "Bo", "<b>Cy", "Di")
     for player in (ada, hinted):

@@ -36,6 +36,7 @@ async def check_growth(urls, queue_url, prepare=None):
     assert not problems, "\n".join(problems)
 
 
+@pytest.mark.thorough
 async def test_reads_do_not_grow_on_sqlite_without_statistics(sqlite_url, valkey_url):
     shutil.copy(path := make_url(sqlite_url).database, f"{path}.copy")
     await check_growth([sqlite_url, f"{sqlite_url}.copy"], valkey_url)

@@ -9,8 +9,6 @@ import pytest
 
 from tests.install.machine import ROOT, Machine
 
-pytestmark = pytest.mark.smoke
-
 # This Python under another version number. Its environment consists of a link to it.
 FAKE_PYTHON = """#!/bin/sh
 case "$1 $2" in

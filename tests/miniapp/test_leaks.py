@@ -132,6 +132,7 @@ def fresh_game(game_setup, codemojex_queue, codemojex_databases, tmp_path):
     return start
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize(("kind", "mode"), GAMES)
 async def test_games_that_differ_only_in_hidden_information_get_identical_responses(fresh_game, kind, mode):
     seen, secrets = [], set()

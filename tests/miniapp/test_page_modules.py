@@ -174,6 +174,8 @@ def random_board(rng: random.Random, mode: Mode) -> tuple[list[str], list[Visibl
     return rng.choice([secret, near_miss, rng.sample(keys, level.places), *first_guesses]), results, game
 
 
+@pytest.mark.thorough
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("mode", Mode)
 async def test_the_board_marks_a_row_exactly_when_the_draft_contradicts_a_visible_result(
     run: Run, mode: Mode
@@ -284,6 +286,7 @@ async def stop_time(page: Page) -> None:
     await page.clock.pause_at(3_600)
 
 
+@pytest.mark.thorough
 async def test_refused_newcomers_do_not_return_together(page: Page, run: Run) -> None:
     await stop_time(page)
     script = """async (m) => {

@@ -85,6 +85,7 @@ async def test_a_failed_connection_is_a_problem_only_on_a_machine_that_has_conne
     assert await levels(PublicChecks(configured, None)) == {Level.NOTE}
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_certificate_is_verified_against_ssl_cert_file(tmp_path, monkeypatch):
     require_program("openssl")

@@ -183,6 +183,7 @@ SCENARIOS = (
 )
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("scenario", SCENARIOS)
 async def test_a_message_arrives_once_whichever_commit_fails_or_loses_its_reply(
     harness: Harness, scenario: Scenario, monkeypatch: pytest.MonkeyPatch

@@ -354,6 +354,7 @@ async def test_response_that_times_out_counts_as_lost(harness: Harness) -> None:
 PAGE = "<html><body>Please log in</body></html>"
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("status", "body"),

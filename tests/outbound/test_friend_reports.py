@@ -75,7 +75,7 @@ async def link(harness):
 
 
 @pytest.mark.timeout(900)  # the crowd takes 30 s on PostgreSQL, and ten times that on a saturated machine
-@pytest.mark.parametrize("crowd", [2, 10_000])
+@pytest.mark.parametrize("crowd", [2, 4 * MAX_FRIENDS, pytest.param(10_000, marks=pytest.mark.thorough)])
 @pytest.mark.parametrize("crash", ["sweep", "sender"])
 async def test_the_sender_gets_exactly_one_message_across_a_crash(harness, link, crowd, crash):
     await link.is_accepted_by(1)

@@ -23,6 +23,9 @@ ROUNDS = {"PostgreSQL": 70, "SQLite": 40}
 DUELS = 200
 SCORERS = 3
 
+# Every landing plays a tenth of the rounds.
+some_or_all_rounds = pytest.mark.parametrize("percent", [10, pytest.param(100, marks=pytest.mark.thorough)])
+
 
 async def _run_shuffled(rng, *tasks):
     """Run tasks concurrently, each after a short random delay."""
@@ -48,8 +51,9 @@ async def _assert_audit_passes(table):
     assert report.violations == []
 
 
-async def test_earliest_admitted_crack_is_the_only_winner_in_any_scoring_order(crowd):
-    for round_ in range(ROUNDS[crowd.kind]):
+@some_or_all_rounds
+async def test_earliest_admitted_crack_is_the_only_winner_in_any_scoring_order(crowd, percent):
+    for round_ in range(ROUNDS[crowd.kind] * percent // 100):
         # Five guesses in random order, at least one of them a crack.
         rng = random.Random(round_)
         people = [Person(7_000_000_000 + 10 * round_ + n, f"P{n}") for n in range(3)]
@@ -77,10 +81,11 @@ async def test_earliest_admitted_crack_is_the_only_winner_in_any_scoring_order(c
     await _assert_audit_passes(table)
 
 
-async def test_first_admitted_of_two_simultaneous_cracks_wins(crowd):
+@some_or_all_rounds
+async def test_first_admitted_of_two_simultaneous_cracks_wins(crowd, percent):
     """Their guesses are admitted at once, then scored by two workers at once, and by a third that got both."""
     people = [Person(7_300_000_000 + n, f"P{n}") for n in range(3)]
-    for round_ in range(DUELS):
+    for round_ in range(DUELS * percent // 100):
         # Alternate between a group and a friends' room. A third player's guess arrives at any point.
         rng = random.Random(round_)
         chat = ChatRef(GROUP - round_, "supergroup", "Fruit")

@@ -113,11 +113,12 @@ async def flood_then_others(store: Store, pipeline: Scoring, flood: int) -> int:
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("flood", [SMALL_FLOOD, pytest.param(FLOOD, marks=pytest.mark.thorough)])
 async def test_players_behind_a_flood_are_all_scored_in_the_next_batch(
-    store: Store, valkey_url: str, queue: str
+    store: Store, valkey_url: str, queue: str, flood: int
 ) -> None:
     async with scoring(store, valkey_url, queue, GuessLanes) as pipeline:
-        before = await flood_then_others(store, pipeline, FLOOD)
+        before = await flood_then_others(store, pipeline, flood)
 
         await pipeline.admin.resume()
         await pipeline.wait_scored(sum(map(len, pipeline.batches)) + BATCH)
@@ -130,6 +131,7 @@ async def test_players_behind_a_flood_are_all_scored_in_the_next_batch(
 
 
 @pytest.mark.slow
+@pytest.mark.thorough
 async def test_without_lanes_players_wait_for_the_whole_flood(
     store: Store, valkey_url: str, queue: str
 ) -> None:

@@ -98,6 +98,7 @@ def play_pid(short_folder: Path, request: pytest.FixtureRequest) -> Iterator[int
         game.terminate()
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("play_pid", "listening", "mini_apps"),

@@ -22,6 +22,7 @@ def game_setup(game_setup):
     return replace(game_setup, miniapp=True)
 
 
+@pytest.mark.thorough
 async def test_malformed_input_in_any_part_of_any_request_causes_no_server_error(game):
     """Each route gets a different sample of the variants, so that together they cover all of them."""
     assert len(FILLERS) % STRIDE

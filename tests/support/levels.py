@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -18,6 +20,8 @@ MARKERS = {
     "core": "checks what the product is for, so it runs in `make test` however long it takes",
     "slow": "is costly for what it shows, alone or in all its cases, so `make test` leaves it to `.ci/run`",
     "matrix": "needs a server other than Valkey, or PostgreSQL, so `make test` leaves it to `.ci/run`",
+    "thorough": "is too costly for every landing, so `.ci/run` leaves it to `.ci/run full`",
+    "sampled(count)": "has many similar cases, so `.ci/run` runs only `count` of them on each server or database",
     "smoke": "stands in for its whole-system folder in `.ci/run`",
 }
 
@@ -42,13 +46,25 @@ FOLDERS = {
     "tests/system": "full",
 }
 
-_SLOW_FILE = re.compile(rb"^pytestmark = (\[(.*, )?)?pytest\.mark\.slow\b", re.MULTILINE)
+# Here, `.ci/run` repeats every case of a test on PostgreSQL and the other servers. Elsewhere, it repeats one case.
+FULLY_REPEATED = (
+    "tests/emq/outbox",
+    "tests/play/admission",
+    "tests/play/outbox",
+    "tests/play/test_indexes.py",
+    "tests/scoring",
+    "tests/store",
+)
+
+_PYTESTMARK = re.compile(r"^pytestmark = \[?(.*?)\]?$", re.MULTILINE)
 
 
 def level_of(path: Path, markers: Collection[str] = ()) -> str:
     """Return the level of a test with these markers, given its path in the repository."""
     if "core" in markers:
         return "landing" if "matrix" in markers else "quick"
+    if "thorough" in markers:
+        return "full"
     folders = (folder.as_posix() for folder in (path, *path.parents))
     level = next((FOLDERS[folder] for folder in folders if folder in FOLDERS), "quick")
     if level == "full":
@@ -62,20 +78,69 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    levels = {
+        item: level_of(_path_of(item), {marker.name for marker in item.iter_markers()}) for item in items
+    }
+    for item in _unsampled([item for item in items if levels[item] == "landing"]):
+        item.add_marker("thorough")
+        levels[item] = "full"
+    for item, level in levels.items():
+        item.add_marker(level)
+
+
+def _path_of(item: pytest.Item) -> Path:
+    return Path(item.nodeid.partition("::")[0])
+
+
+def _unsampled(items: Iterable[pytest.Item]) -> Iterator[pytest.Item]:
+    """Yield the cases that `.ci/run` leaves out. Those that it runs are evenly spaced, and include the first."""
+    groups = defaultdict(list)
     for item in items:
-        markers = {marker.name for marker in item.iter_markers()}
-        item.add_marker(level_of(Path(item.nodeid.partition("::")[0]), markers))
+        # `in_matrix` passes the server or the database of a repeat to its marker.
+        servers = tuple(str(server) for marker in item.iter_markers("matrix") for server in marker.args)
+        groups[item.nodeid.partition("[")[0], servers].append(item)
+    for (_, servers), cases in groups.items():
+        count = _sample_size(cases[0], is_repeat=bool(servers)) or len(cases)
+        chosen = {number * len(cases) // count for number in range(count)}
+        yield from (case for index, case in enumerate(cases) if index not in chosen)
+
+
+def _sample_size(item: pytest.Item, *, is_repeat: bool) -> int | None:
+    """Return how many cases of a test `.ci/run` runs on one server or database, or None for all of them."""
+    if marker := item.get_closest_marker("sampled"):
+        return int(marker.args[0])
+    path = _path_of(item)
+    if item.get_closest_marker("core") or any(map(path.is_relative_to, FULLY_REPEATED)):
+        return None
+    return 1 if is_repeat or path.is_relative_to("tests/flows") else None
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Save `make test` from importing the files and folders that cannot have a quick test."""
-    if config.option.markexpr != "quick" or not collection_path.is_relative_to(config.rootpath):
+    """Save `make test` and `.ci/run` from importing the files and folders that cannot have a test of their level."""
+    selected = config.option.markexpr
+    if selected not in ("quick", "landing") or not collection_path.is_relative_to(config.rootpath):
         return None
-    is_quick_folder = level_of(collection_path.relative_to(config.rootpath)) == "quick"
-    if is_quick_folder and not collection_path.match("test_*.py"):
+    levels = ("quick",) if selected == "quick" else ("quick", "landing")
+    path = collection_path.relative_to(config.rootpath)
+    if level_of(path) in levels and not collection_path.match("test_*.py"):
         return None
-    files = collection_path.rglob("*") if collection_path.is_dir() else [collection_path]
-    for source in (file.read_bytes() for file in files if file.match("test_*.py")):
-        if b"mark.core" in source or (is_quick_folder and not _SLOW_FILE.search(source)):
-            return None
+    files = collection_path.rglob("test_*.py") if collection_path.is_dir() else [collection_path]
+    if any(level_of(path, _earliest_markers(file)) in levels for file in files if file.match("test_*.py")):
+        return None
     return True
+
+
+def _earliest_markers(file: Path) -> set[str]:
+    """Return the markers that give the earliest level that a test in ``file`` can have, without importing the file."""
+    source = file.read_text("utf-8")
+    markers = {
+        each.removeprefix("pytest.mark.") for line in _PYTESTMARK.findall(source) for each in line.split(", ")
+    }
+    # A test can also get its marker from a parameter that a helper in the same folder creates.
+    helpers = _helpers_source(file.parent)
+    return markers | {name for name in ("core", "smoke") if f"mark.{name}" in source + helpers}
+
+
+@cache
+def _helpers_source(folder: Path) -> str:
+    return "".join(file.read_text("utf-8") for file in folder.glob("*.py") if not file.match("test_*.py"))

@@ -10,6 +10,7 @@ import socket
 import subprocess
 import sys
 import time
+from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
@@ -30,14 +31,14 @@ class Kind(enum.StrEnum):
     FAKEREDIS = "fakeredis"
 
 
-def in_matrix(*values: object) -> object:
+def in_matrix(*values: object, marks: Sequence[pytest.MarkDecorator] = ()) -> object:
     """Return the parameter of a repeat on another server or database, which `make test` leaves out."""
-    return pytest.param(*values, marks=pytest.mark.matrix)
+    return pytest.param(*values, marks=[pytest.mark.matrix(*values), *marks])
 
 
 REAL_KINDS = (in_matrix(Kind.REDIS7), Kind.VALKEY)
-ALL_KINDS = (*REAL_KINDS, in_matrix(Kind.FAKEREDIS))
-"""Parameters for fixtures that repeat a test on each kind of server."""
+ALL_KINDS = (*REAL_KINDS, in_matrix(Kind.FAKEREDIS, marks=[pytest.mark.thorough]))
+"""Parameters for fixtures that repeat a test on each kind of server. fakeredis is by far the slowest."""
 
 
 def binary_of(kind: Kind) -> str | None:

@@ -44,6 +44,7 @@ def texts(request: pytest.FixtureRequest) -> Texts:
     return texts_in(request.param)
 
 
+@pytest.mark.sampled(8)
 @pytest.mark.parametrize("name", HOSTILE.values(), ids=HOSTILE)
 def test_every_message_is_valid_html_within_telegrams_limits(texts: Texts, name: str) -> None:
     for message in all_samples(texts, name):
@@ -51,6 +52,7 @@ def test_every_message_is_valid_html_within_telegrams_limits(texts: Texts, name:
         assert visible_text(message).strip() == visible_text(message)
 
 
+@pytest.mark.thorough
 @given(name=st.text(max_size=200))
 @settings(max_examples=10, suppress_health_check=[HealthCheck.too_slow], deadline=None)
 def test_no_player_name_makes_a_message_invalid_or_too_long(name: str) -> None:

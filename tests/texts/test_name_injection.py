@@ -42,6 +42,7 @@ def links(text: str) -> set[str]:
     return {command.decode("utf-16-le") for command in commands} | set(_LINKS.findall(text))
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("name", SPAM_NAMES)
 def test_a_name_never_becomes_a_link_or_command_in_any_message(name: str) -> None:
     assert links(name)

@@ -66,6 +66,7 @@ async def check_as_the_bot_does(url):
         await DailyCheck(store, inspector(url), lambda: datetime.now(UTC)).check_if_due()
 
 
+@pytest.mark.thorough
 async def test_a_damaged_file_fails_doctor_from_the_daily_check_until_it_is_repaired(sqlite_url, command):
     damage_an_index(sqlite_url)
     assert await command("doctor") == set()
@@ -78,6 +79,7 @@ async def test_a_damaged_file_fails_doctor_from_the_daily_check_until_it_is_repa
     assert await command("doctor") == set()
 
 
+@pytest.mark.thorough
 async def test_damage_that_a_backup_finds_fails_doctor(sqlite_url, command, tmp_path):
     damage_an_index(sqlite_url)
 
@@ -92,6 +94,7 @@ async def test_damage_that_a_backup_finds_fails_doctor(sqlite_url, command, tmp_
     assert await command("doctor") == {"integrity"}
 
 
+@pytest.mark.thorough
 async def test_a_violation_fails_doctor_from_the_daily_check_until_an_audit_is_clean(sqlite_url, command):
     execute(
         sqlite_url, "INSERT INTO rooms (kind, title, created_at) VALUES ('link', '', '2026-01-01 00:00:00')"

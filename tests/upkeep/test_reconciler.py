@@ -43,6 +43,7 @@ async def test_audit_without_damage_passes_and_only_saves_a_checkpoint_and_its_r
     assert await harness.snapshot() == expected
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("damage", DAMAGE)
 async def test_audit_reports_damage_and_one_sweep_repairs_it(harness: Harness, damage: str) -> None:
     cause, violations = DAMAGE[damage]

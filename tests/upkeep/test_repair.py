@@ -15,6 +15,7 @@ async def repairs(harness, *, apply):
     }
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("damage", DAMAGE)
 async def test_repair_lists_damage_and_fixes_it_only_with_apply(harness, damage):
     cause, violations = DAMAGE[damage]

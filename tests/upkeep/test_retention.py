@@ -162,6 +162,7 @@ async def test_pending_and_recent_notices_are_kept(store):
     ]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("seed", range(4))
 async def test_deleting_old_data_does_not_change_stats_or_leaderboards(store, monkeypatch, seed):
     monkeypatch.setattr(retention, "_PLAYERS_PER_STEP", 2)

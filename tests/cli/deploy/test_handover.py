@@ -11,7 +11,7 @@ from codemojex.store import revision
 from tests.cli.deploy.upgrades import NEW, NEXT, OLD
 from tests.support.commands import run_codemojex
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.thorough]
 
 
 @pytest.fixture

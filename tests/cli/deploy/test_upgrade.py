@@ -26,7 +26,7 @@ from tests.monitoring.makers import heartbeat
 from tests.store.backups.support import connected
 from tests.support.commands import run_codemojex
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.thorough]
 
 LOSS = "every player's hat"
 

@@ -68,6 +68,7 @@ def test_db_upgrade_keeps_every_row_and_value(upgraded):
 # Starting the system is the expensive part, so each of the next two tests makes several checks.
 
 
+@pytest.mark.thorough
 @for_releases(has_database)
 async def test_restart_finishes_the_work_in_flight_and_deletes_nothing(upgraded, game):
     await check_work_in_flight_is_finished_once(upgraded, game)
@@ -78,6 +79,7 @@ async def test_restart_finishes_the_work_in_flight_and_deletes_nothing(upgraded,
     await check_default_settings_delete_nothing(upgraded, game)
 
 
+@pytest.mark.thorough
 @for_releases(has_database)
 async def test_players_see_the_same_proofs_totals_and_leaderboards(upgraded, game, monkeypatch):
     # This release's `/stats` left out a daily until its day had ended, so the test does the same.
@@ -276,6 +278,7 @@ def check_open_daily_counts_once(before, after, daily_id):
     assert {row["unsettled_points"] for row in after["points"]} == {0}
 
 
+@pytest.mark.thorough
 @for_releases(
     lambda release: has_database(release) and b"contest_wins" in read(data_of(release) / "sqlite/database.gz")
 )
@@ -296,6 +299,7 @@ async def test_contest_keeps_its_members_wins_and_streak(upgraded, game):
     assert [contest["streak"] for contest in tables["contests"]] == [2]
 
 
+@pytest.mark.thorough
 @for_releases(lambda release: (data_of(release) / "sqlite/backup.gz").exists())
 def test_backup_restores_over_an_upgraded_database(upgraded, tmp_path):
     backup = tmp_path / "old.backup"

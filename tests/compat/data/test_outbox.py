@@ -75,6 +75,7 @@ async def test_sqlalchemy_rows_run_once_with_their_options(release, run_worker, 
         assert await queue.admin.dedup_owner("throttled")
 
 
+@pytest.mark.thorough
 @with_outbox
 async def test_django_rows_run_once_with_their_options(release, run_worker, emq_server):
     restored = {"lost": None} if has_receipts(release) else {}

@@ -55,6 +55,7 @@ def test_database_and_backup_open_with_every_value(check_upgrade_and_restore, em
     check_upgrade_and_restore(empty_database_url, nullcontext(lambda url: url))
 
 
+@pytest.mark.thorough
 @without_database
 def test_backup_through_a_pooler_opens_with_every_value(
     check_upgrade_and_restore, empty_postgres_url, short_folder

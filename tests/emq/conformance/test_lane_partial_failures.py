@@ -20,6 +20,7 @@ WRITES = [
 ]  # fmt: skip
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("forgotten", WRITES)
 async def test_missing_acl_permission_loses_no_job_and_no_lane(
     own_server_of_redis: ServerProcess, queue: str, forgotten: str

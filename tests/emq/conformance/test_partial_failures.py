@@ -173,6 +173,7 @@ async def arrange_job(conn: emq.Connector, make: Maker, step: str) -> emq.Claim:
     return claim
 
 
+@pytest.mark.sampled(8)
 @pytest.mark.slow
 @pytest.mark.parametrize("without", ["-zadd", "-zrem", "-hset", "-del", "-hincrby", "-lpush", "-rpush"])
 @pytest.mark.parametrize("step", STEPS)

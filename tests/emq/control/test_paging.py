@@ -36,6 +36,7 @@ async def command_pages(url: str, *words: str) -> list[dict[str, Any]]:
     return lines(done) + (await command_pages(url, *words, *hint.groups()) if hint else [])
 
 
+@pytest.mark.thorough
 async def test_all_repeats_are_listed(jobs: emq.Queue, valkey_url: str) -> None:
     names = [f"report-{n:04}" for n in range(1_050)]
     for name in names:

@@ -47,6 +47,7 @@ def serving(port: int, folder: Path) -> Iterator[int]:
         process.communicate()
 
 
+@pytest.mark.thorough
 async def test_jobs_survive_a_restart_of_the_command(port, short_folder):
     id = emq.mint("JOB")
     with serving(port, short_folder):

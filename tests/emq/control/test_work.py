@@ -38,6 +38,7 @@ async def test_until_empty_leaves_jobs_that_are_due_later(work: Work, jobs: emq.
     assert (await jobs.counts()).scheduled == 1
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_until_empty_processes_jobs_that_handlers_enqueue_in_other_queues(
     work: Work, jobs: emq.Jobs, queue: str
@@ -54,6 +55,7 @@ async def test_until_empty_processes_jobs_that_handlers_enqueue_in_other_queues(
     ]
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @pytest.mark.parametrize("handler", ["letters:hang_in_thread", "letters:ignore_cancellation"])
 async def test_until_empty_exits_although_a_timed_out_handler_never_returns(
@@ -65,6 +67,7 @@ async def test_until_empty_exits_although_a_timed_out_handler_never_returns(
     assert (code, (await jobs.counts()).dead) == (0, 1)
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_process_forked_by_a_handler_exits_on_its_first_signal(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
@@ -73,6 +76,7 @@ async def test_process_forked_by_a_handler_exits_on_its_first_signal(work: Work,
     assert (code, lines) == (0, [f"ended by {signal.SIGTERM.value}"])
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_batch_calls_the_handler_with_lists(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(3))
@@ -94,6 +98,7 @@ async def test_job_that_exhausts_its_attempts_is_dead_lettered(
     assert "no address" in letter.reason
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_middleware_runs_outermost_first_and_the_log_level_applies(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue(emq.mint("JOB"), "it")
@@ -104,6 +109,7 @@ async def test_middleware_runs_outermost_first_and_the_log_level_applies(work: W
     assert " INFO " not in log
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_the_lifespan_is_entered_once_and_shared_by_all_queues(
     work: Work, conn: emq.Connector, queue: str
@@ -121,6 +127,7 @@ async def test_the_lifespan_is_entered_once_and_shared_by_all_queues(
     assert sorted(handled) == [f"{name} {pid}" for name in queues]
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_a_failed_startup_claims_nothing(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
@@ -132,6 +139,7 @@ async def test_a_failed_startup_claims_nothing(work: Work, jobs: emq.Jobs) -> No
     assert log.endswith("emq: the lifespan failed during startup: ConnectionRefusedError: no database\n")
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_signal_interrupts_worker_startup(work: Work) -> None:
     running = await work.start("letters:send", "--lifespan", "letters:endless_startup")
@@ -154,6 +162,7 @@ async def test_a_signal_lets_a_running_job_finish(work: Work, jobs: emq.Jobs) ->
     assert "jobs done: 1" in log
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_a_shutdown_says_how_long_it_waits_for_running_jobs(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
@@ -176,6 +185,7 @@ async def test_a_job_that_outlasts_the_grace_period_is_released(work: Work, jobs
     assert (code, (await jobs.claim()).attempt) == (0, 1)
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @pytest.mark.parametrize("handler", ["letters:hang", "letters:block"])
 async def test_a_second_signal_exits_at_once(work: Work, jobs: emq.Jobs, handler: str) -> None:
@@ -189,6 +199,7 @@ async def test_a_second_signal_exits_at_once(work: Work, jobs: emq.Jobs, handler
     assert (code, (await jobs.counts()).active) == (-signal.SIGTERM, 1)
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_a_handler_that_blocks_the_loop_does_not_prevent_the_exit(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
@@ -201,6 +212,7 @@ async def test_a_handler_that_blocks_the_loop_does_not_prevent_the_exit(work: Wo
     assert "exiting anyway" in log
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_work_waits_for_an_unavailable_server(work: Work, valkey_url: str, jobs: emq.Jobs) -> None:
     await jobs.enqueue(emq.mint("JOB"), "a letter")
@@ -214,6 +226,7 @@ async def test_work_waits_for_an_unavailable_server(work: Work, valkey_url: str,
     assert (code, lines) == (0, ["sent a letter"])
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_signal_interrupts_waiting_for_the_server(work: Work) -> None:
     running = await work.start("letters:send", "--url", f"unix://{work.folder}/none")
@@ -237,6 +250,7 @@ async def test_metrics_cover_every_queue(work: Work, queue: str) -> None:
         assert f'emq_worker_held{{queue="{name}"}} 0.0' in text
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @pytest.mark.parametrize("more", [(), ("--processes", "3")])
 async def test_missing_handler_gives_a_one_line_usage_error(work: Work, more: tuple[str, ...]) -> None:

@@ -71,6 +71,7 @@ async def test_an_app_supplies_its_queues_and_its_url(work: Work, jobs: emq.Queu
     assert 'raise KeyError("no card")' in log  # although dictConfig disabled the existing loggers
 
 
+@pytest.mark.thorough
 async def test_named_queues_must_be_the_apps_and_other_handlers_need_one(work: Work, jobs: emq.Queue) -> None:
     write_shop(work, jobs.name)
     await jobs.enqueue(*call("order", count=1))
@@ -87,6 +88,7 @@ async def test_named_queues_must_be_the_apps_and_other_handlers_need_one(work: W
         assert (code, problem in log) == (2, True)
 
 
+@pytest.mark.thorough
 async def test_a_web_application_is_refused_and_gets_no_job(work: Work, jobs: emq.Queue) -> None:
     write_shop(work, jobs.name)
     (work.folder / "web.py").write_text(
@@ -102,6 +104,7 @@ async def test_a_web_application_is_refused_and_gets_no_job(work: Work, jobs: em
     assert (code, "web:jobs?" in log, (await jobs.counts()).pending) == (2, True, 1)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("handler", ["shop:patient", "shop:ship"])
 @pytest.mark.parametrize("source", ["app", "variable", "flag"])
 async def test_an_apps_handler_uses_its_url_unless_another_is_set(work, jobs, handler, source):
@@ -116,6 +119,7 @@ async def test_an_apps_handler_uses_its_url_unless_another_is_set(work, jobs, ha
     assert (code, len(lines), "missing.sock" in log) == (0, 1, source != "app")
 
 
+@pytest.mark.thorough
 async def test_a_queue_whose_last_task_has_moved_is_drained_and_stays_valid(work, jobs):
     write_shop(work, f"{jobs.name}.new")
     await jobs.enqueue(*call("ship"))
@@ -126,6 +130,7 @@ async def test_a_queue_whose_last_task_has_moved_is_drained_and_stays_valid(work
         assert (code, len(lines), f"tasks uses queue {jobs.name};" in log) == (0, shipped, True)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("handler", "name", "code"), [("app", "retired", 0), ("app", "{}.shipp", 2), ("patient", "{}.shipp", 0)]
 )
@@ -137,6 +142,7 @@ async def test_an_unknown_queue_stops_the_others_only_if_it_looks_misspelt(work,
     assert (result[0], ("must be one of" if code else "tasks uses") in result[2]) == (code, True)
 
 
+@pytest.mark.thorough
 async def test_a_queue_that_the_app_declares_is_served_before_its_first_job(work, jobs):
     write_shop(work, f"{jobs.name}.other")
     code, _, log = await work("shop:app", "--until-empty")
@@ -151,6 +157,7 @@ async def test_a_queue_that_the_app_declares_is_served_before_its_first_job(work
     assert f"also uses queue {jobs.name};" in (await work("shop:app", "--until-empty"))[2]
 
 
+@pytest.mark.thorough
 def test_a_module_that_needs_django_is_told_to_set_it_up(tmp_path, monkeypatch):
     (tmp_path / "needs_django.py").write_text(
         "from django.core import exceptions\nraise exceptions.AppRegistryNotReady"
@@ -162,6 +169,7 @@ def test_a_module_that_needs_django_is_told_to_set_it_up(tmp_path, monkeypatch):
         load_handler("needs_django:app")
 
 
+@pytest.mark.thorough
 async def test_a_busy_worker_of_three_queues_keeps_few_connections(
     work: Work, own_real_server: ServerProcess
 ) -> None:
@@ -185,6 +193,7 @@ async def test_a_busy_worker_of_three_queues_keeps_few_connections(
     assert 3 < most <= 11  # two for each queue, two pools of two, and one for the node id
 
 
+@pytest.mark.thorough
 async def test_a_producer_shares_its_connections_when_the_server_allows_no_more(
     own_real_server: ServerProcess,
 ) -> None:
@@ -196,6 +205,7 @@ async def test_a_producer_shares_its_connections_when_the_server_allows_no_more(
     assert verdicts == [emq.ENQUEUED] * 30
 
 
+@pytest.mark.thorough
 async def test_reload_restarts_the_worker_and_outlives_a_syntax_error(work: Work, jobs: emq.Queue) -> None:
     async def pid_of_worker() -> int:
         await jobs.enqueue(*call("order", count=1))
@@ -245,6 +255,7 @@ def billing(work: Work, jobs: emq.Queue) -> Work:
     return work
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("flags", [[], ["--processes", "1"]], ids=["alone", "supervised"])
 async def test_a_task_that_must_finish_outlasts_every_shutdown_deadline(billing, jobs, flags) -> None:
     await jobs.enqueue(*call("charge"))
@@ -261,6 +272,7 @@ async def test_a_task_that_must_finish_outlasts_every_shutdown_deadline(billing,
     assert ((await running.ended())[:2], (await jobs.counts()).completed) == ((0, ["closed"]), 1)
 
 
+@pytest.mark.thorough
 async def test_an_explicit_grace_period_limits_such_a_task_with_a_warning(billing, jobs) -> None:
     await jobs.enqueue(*call("charge"))
     running = await billing.start("billing:app", "--grace", "0.1")
@@ -272,6 +284,7 @@ async def test_an_explicit_grace_period_limits_such_a_task_with_a_warning(billin
     assert "finish=True" in (await jobs.dead_letters.browse())[0].reason
 
 
+@pytest.mark.thorough
 async def test_a_child_process_logs_at_the_workers_level_and_a_pipe_gets_no_job_lines(billing, jobs) -> None:
     for flags, is_shown in (([], True), (["--log-level", "warning"], False)):
         await jobs.enqueue(*call("render"))
@@ -280,6 +293,7 @@ async def test_a_child_process_logs_at_the_workers_level_and_a_pipe_gets_no_job_
         assert ("INFO billing: rendered" in log, "emq.jobs" in log) == (is_shown, False)
 
 
+@pytest.mark.thorough
 async def test_a_terminal_shows_each_job(billing, jobs) -> None:
     id, payload = call("render")
     await jobs.enqueue(id, payload)
@@ -298,6 +312,7 @@ async def test_a_terminal_shows_each_job(billing, jobs) -> None:
     assert f"{id} (task render) succeeded" in output
 
 
+@pytest.mark.thorough
 async def test_repeats_cancel_deletes_a_repeat(billing, jobs) -> None:
     await billing("billing:app", "--until-empty")
     words = ("repeats", jobs.name, "--cancel", "task:render", "--json", "--url", jobs.conn.url)

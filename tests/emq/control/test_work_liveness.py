@@ -52,6 +52,7 @@ async def enqueue(jobs: emq.Queue, action: str, lane: str | None = None) -> str:
     return id
 
 
+@pytest.mark.thorough
 async def test_a_hung_thread_fails_the_probe_and_ends_the_process_after_its_healthy_jobs(
     work: Work, jobs: emq.Queue, valkey_url: str, short_folder: Path
 ) -> None:
@@ -85,6 +86,7 @@ async def test_a_hung_thread_fails_the_probe_and_ends_the_process_after_its_heal
     assert (await jobs.lanes.claim()).attempt == 2
 
 
+@pytest.mark.thorough
 async def test_a_blocked_loop_ends_the_process_and_charges_only_the_blocking_job(
     work: Work, jobs: emq.Queue
 ) -> None:
@@ -104,6 +106,7 @@ async def test_a_blocked_loop_ends_the_process_and_charges_only_the_blocking_job
     assert "last_error" not in await jobs.admin.job(neighbour)
 
 
+@pytest.mark.thorough
 async def test_a_supervisor_replaces_a_process_whose_interpreter_lock_is_held(
     work: Work, jobs: emq.Queue
 ) -> None:
@@ -121,6 +124,7 @@ async def test_a_supervisor_replaces_a_process_whose_interpreter_lock_is_held(
     assert (await running.ended(signal.SIGTERM))[0] == 0
 
 
+@pytest.mark.thorough
 async def test_a_supervisor_replaces_a_stuck_process_while_its_long_job_continues(
     work: Work, jobs: emq.Queue
 ) -> None:
@@ -159,6 +163,7 @@ async def test_max_jobs_replaces_the_process_after_exactly_that_many_jobs(
     assert (code, json.loads(lines[-1])["completed"], "ERROR" in log) == (0, 5, False)
 
 
+@pytest.mark.thorough
 async def test_max_jobs_counts_each_job_of_a_batch(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many([(emq.mint("JOB"), "") for _ in range(6)])
 
@@ -167,6 +172,7 @@ async def test_max_jobs_counts_each_job_of_a_batch(work: Work, jobs: emq.Queue) 
     assert (code, [pids.count(pid) for pid in dict.fromkeys(pids)]) == (0, [4, 2])
 
 
+@pytest.mark.thorough
 async def test_a_shutdown_that_meets_a_retired_process_as_it_exits_succeeds(
     work: Work, jobs: emq.Queue
 ) -> None:

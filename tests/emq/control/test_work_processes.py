@@ -30,6 +30,7 @@ async def started(running: Running, jobs: int = 0, processes: int = 1) -> list[i
     return [int(line.removeprefix("startup ")) for line in lines if line != "begun"]
 
 
+@pytest.mark.thorough
 async def test_signal_sent_to_every_process_causes_one_graceful_shutdown(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(2))
     flags = ("--processes", "2", "--concurrency", "1", "--grace", "60", "--json", *LIFESPAN)
@@ -46,6 +47,7 @@ async def test_signal_sent_to_every_process_causes_one_graceful_shutdown(work: W
     assert sorted(lines[:-1]) == sorted(["ended", "ended", *(f"shutdown {pid}" for pid in pids)])
 
 
+@pytest.mark.thorough
 async def test_a_crashed_process_is_restarted_with_backoff_until_it_starts(
     work: Work, jobs: emq.Jobs
 ) -> None:
@@ -67,6 +69,7 @@ async def test_a_crashed_process_is_restarted_with_backoff_until_it_starts(
     assert (await running.ended(signal.SIGINT))[:2] == (0, [f"shutdown {restarted}"])
 
 
+@pytest.mark.thorough
 async def test_killing_the_supervisor_kills_busy_and_idle_processes(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start("letters:block", "--processes", "2", *LIFESPAN)
@@ -77,6 +80,7 @@ async def test_killing_the_supervisor_kills_busy_and_idle_processes(work: Work, 
     eventually(lambda: not any(map(alive, pids)))
 
 
+@pytest.mark.thorough
 async def test_a_second_signal_ends_all_processes_at_once(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start("letters:hang", "--processes", "1", "--grace", "600", *LIFESPAN)
@@ -88,6 +92,7 @@ async def test_a_second_signal_ends_all_processes_at_once(work: Work, jobs: emq.
     eventually(lambda: not alive(pid))
 
 
+@pytest.mark.thorough
 async def test_a_frozen_process_is_killed_after_the_shutdown_deadline(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start("letters:freeze", "--processes", "1", "--grace", "0")
@@ -106,6 +111,7 @@ async def test_until_empty_adds_up_the_counts_of_all_processes(work: Work, jobs:
     assert (code, json.loads(lines[-1])["completed"], len(lines)) == (0, 50, 51)
 
 
+@pytest.mark.thorough
 async def test_until_empty_fails_if_a_process_crashed(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
     code, _, log = await work("letters:crash", "--processes", "1", "--until-empty")
@@ -125,6 +131,7 @@ def two_adjacent_ports() -> tuple[int, socket.socket]:
                 continue
 
 
+@pytest.mark.thorough
 async def test_each_process_has_its_own_metrics_port(work: Work, queue: str) -> None:
     port, second = two_adjacent_ports()
     flags = ("--processes", "2", "--metrics", str(port), *LIFESPAN)

@@ -36,6 +36,7 @@ corrupt_ids = st.one_of(
 )
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @given(st.lists(jobs | corrupt_ids, max_size=8))
 def test_surely_valid_implies_that_each_id_is_valid(ids: list[object]) -> None:

@@ -153,6 +153,7 @@ async def test_out_of_memory_server_refuses_only_the_new_items_of_a_chunk(
         assert settled[0] == settled[1]
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("send", SENDS)
 @pytest.mark.parametrize("without", ["-zadd", "-hset", "-del", "-zrem", "-exists", "-hmget", "-zmscore"])

@@ -54,6 +54,7 @@ BATCHES = {
 }
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("kind", BATCHES)
 async def test_the_other_jobs_of_a_batch_arrive(mail, kind):
     fits = b"x" * (1 << 20)
@@ -85,6 +86,7 @@ def test_an_app_names_the_setting_that_refused_a_call(server, options):
     assert [handle.refused and handle.refused.code for handle in handles] == [None, "size", None]
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("round_trip_ms", [2, 13, 60])
 @pytest.mark.parametrize("options", ["", "&max_connections=1"])
 async def test_concurrent_callers_notice_nothing(server, options, round_trip_ms):

@@ -128,6 +128,7 @@ async def test_missing_certificate_file_is_named_in_the_error(
         await emq.connect(f"{url.replace('rediss', scheme)}?{option}={tmp_path}/missing.pem")
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("source", ["URL", "environment"])
 async def test_certificates_are_loaded_once_and_again_when_their_file_changes(
     tls: tuple[str, Path], tmp_path: Path, monkeypatch: pytest.MonkeyPatch, source: str

@@ -16,7 +16,7 @@ import pytest
 
 from tests.support.waiting import eventually
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.thorough]
 
 SETTINGS = """
 INSTALLED_APPS += ["emq.django"]

@@ -15,6 +15,7 @@ from tests.support.servers import in_matrix
 pytestmark = pytest.mark.parametrize("empty_database_url", [in_matrix("postgres")], indirect=True)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("source", ["connection_class", "conninfo", "conninfo function"])
 async def test_djangos_pool_may_supply_the_login(empty_database_url, valkey_url, jobs, source):
     class WithLogin(psycopg.Connection):

@@ -52,6 +52,7 @@ def test_backend_follows_the_contract_of_the_tasks_framework(emq_server: str) ->
         assert configured_server.keys("emq:{default}:*") == []
 
 
+@pytest.mark.thorough
 def test_the_test_command_reaches_no_configured_server(emq_server: str) -> None:
     python(
         "-m",
@@ -66,6 +67,7 @@ def test_the_test_command_reaches_no_configured_server(emq_server: str) -> None:
         assert configured_server.keys() == []
 
 
+@pytest.mark.thorough
 def test_tasks_survive_dropped_connections(empty_postgres_url: str, valkey_url: str, queue: str) -> None:
     database_url = conninfo(make_url(empty_postgres_url))
 
@@ -84,6 +86,7 @@ def test_tasks_survive_dropped_connections(empty_postgres_url: str, valkey_url: 
         assert set(pids.values()).isdisjoint(second[task].values())
 
 
+@pytest.mark.thorough
 def test_worker_command_supervises_processes_and_stops_on_sigterm(emq_server: str) -> None:
     env = {"DJANGO_SETTINGS_MODULE": "demo.settings", "REDIS_URL": emq_server}
     command = [sys.executable, "-m", "django", "emq_worker", "--max-jobs", "2"]
@@ -104,6 +107,7 @@ def test_worker_command_supervises_processes_and_stops_on_sigterm(emq_server: st
         ]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("ttl", ["0", "0.05", "3600"])
 def test_a_task_runs_once_if_it_ends_before_its_enqueue_is_resent(emq_server: str, ttl: str) -> None:
     env = {"DJANGO_SETTINGS_MODULE": "demo.settings", "REDIS_URL": emq_server, "RESULT_TTL": ttl}
@@ -128,6 +132,7 @@ def test_the_outbox_joins_the_current_transaction(outbox_env: dict[str, str]) ->
     python("-m", "pytest", "-q", "test_outbox.py", PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", **outbox_env)
 
 
+@pytest.mark.thorough
 def test_the_worker_command_relays_the_outbox(outbox_env: dict[str, str]) -> None:
     python("-m", "django", "migrate", **outbox_env)
     command = [sys.executable, "-m", "django", "emq_worker"]
@@ -140,10 +145,12 @@ def test_the_worker_command_relays_the_outbox(outbox_env: dict[str, str]) -> Non
     assert ([result["value"] for result in results], worker.returncode) == ([3, 3, 3], 0)
 
 
+@pytest.mark.thorough
 def test_a_project_without_the_outbox_needs_no_migration() -> None:
     assert "emq" not in python("-m", "django", "showmigrations", DJANGO_SETTINGS_MODULE="demo.settings")
 
 
+@pytest.mark.thorough
 def test_sentry_gets_one_event_for_each_task_that_dies(emq_server: str) -> None:
     events = python("report_to_sentry.py", DJANGO_SETTINGS_MODULE="demo.settings", REDIS_URL=emq_server)
 
@@ -155,6 +162,7 @@ def test_sentry_gets_one_event_for_each_task_that_dies(emq_server: str) -> None:
     ]
 
 
+@pytest.mark.thorough
 def test_emq_does_not_import_django() -> None:
     code = "import sys, emq; emq.tasks(emq.task(lambda: 1)); print({'django', 'asgiref'} & set(sys.modules))"
 

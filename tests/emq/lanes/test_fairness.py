@@ -32,6 +32,7 @@ async def claim_order(lanes: emq.Lanes, verb: str, count: int) -> list[str | Non
     return order
 
 
+@pytest.mark.thorough
 async def test_flood_of_100k_jobs_delays_later_lanes_by_only_one_turn(
     real: emq.Connector, queue: str
 ) -> None:
@@ -64,6 +65,7 @@ async def test_pending_and_lanes_do_not_starve_each_other(real: emq.Connector, q
     assert half == {B: 50, None: 50}
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("size", [7, 64])
 async def test_three_to_one_weights_hold_over_10_000_claims(
     real: emq.Connector, queue: str, size: int

@@ -16,7 +16,7 @@ from tests.emq.lanes.consistency import METRICS, find_inconsistencies, groups, k
 from tests.emq.lanes.working import start
 from tests.support.waiting import until
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.thorough]
 
 HOUR_MS = 3_600_000
 

@@ -29,12 +29,13 @@ EMQ_ONLY = {
 
 @pytest.mark.slow
 @pytest.mark.timeout(max(120, STEPS // 100))
+@pytest.mark.parametrize("steps", [500, pytest.param(STEPS, marks=pytest.mark.thorough)])
 async def test_random_operations_keep_the_queue_consistent_and_readable_by_echomq(
-    real: emq.Connector, queue: str
+    real: emq.Connector, queue: str, steps: int
 ) -> None:
     walk = RandomWalk(real, queue, SEED)
 
-    while walk.steps < STEPS:
+    while walk.steps < steps:
         await walk.step()
         if walk.steps % 100 == 0:
             assert await find_inconsistencies(real, queue) == [], f"after {walk.steps} steps of seed {SEED}"
@@ -48,7 +49,7 @@ async def test_random_operations_keep_the_queue_consistent_and_readable_by_echom
     await walk.wind_down()
 
     assert set(await keys_of(real, queue)) <= METRICS
-    assert (await real.queue(queue).admin.counts()).completed > STEPS // 20
+    assert (await real.queue(queue).admin.counts()).completed > steps // 20
 
 
 @pytest.mark.slow

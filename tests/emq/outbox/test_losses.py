@@ -43,6 +43,7 @@ async def wait_overnight(shop, conn) -> None:
     await shop.relay_once(conn)
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.core
 @every_driver
 async def test_an_empty_restart_loses_no_waiting_job_and_reruns_no_finished_one(
@@ -103,6 +104,7 @@ async def test_a_stopping_worker_deletes_the_rows_of_its_last_jobs(shop, conn, m
     assert (shop.rows(), await shop.receipt_keys(conn)) == ([], [])
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("ending", ["forgotten", "dead", "cancelled", "removed", "obliterated"])
 async def test_a_job_that_ended_in_any_way_does_not_come_back(shop, jobs, keys, ending):
     handle = shop.commit("order")

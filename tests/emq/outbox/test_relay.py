@@ -94,6 +94,7 @@ async def test_a_stopping_worker_records_the_batch_that_it_is_sending(shop, jobs
     assert shop.rows()[0].sent_ms is not None
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "damage",
@@ -230,6 +231,7 @@ async def test_an_idle_poll_is_one_read(shop, conn):
     assert [statement.split()[0] for statement in statements if "emq_outbox" in statement] == ["SELECT"]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("empty_database_url", [in_matrix("postgres")], indirect=True)
 async def test_a_backlog_without_statistics_is_not_scanned_for_each_batch(shop, conn, monkeypatch):
     monkeypatch.setattr(outbox_relay, "LATE_MS", 3_600_000)  # a report of the backlog would count its rows

@@ -63,6 +63,7 @@ async def test_a_command_that_opens_a_connection_can_be_cancelled_at_any_moment(
     gc.collect()
 
 
+@pytest.mark.thorough
 async def test_a_worker_can_be_cancelled_at_any_moment(real_server_url: str, queue: str) -> None:
     async def handle(job: HeldJob) -> None:
         await asyncio.sleep(0.001)

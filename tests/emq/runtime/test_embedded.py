@@ -193,6 +193,7 @@ async def test_attached_process_takes_over_when_the_owner_is_killed(
     assert joined.url == first["url"]
 
 
+@pytest.mark.thorough
 def test_concurrent_processes_start_only_one_server(short_folder: Path) -> None:
     hosts = [Host(short_folder) for _ in range(4)]
 

@@ -83,6 +83,7 @@ async def outcomes_around_failover(pair, kind, round_trip_ms, options=""):
     return outcomes
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("round_trip_ms", [2, 13, 60])
 @pytest.mark.parametrize("options", ["", "?max_connections=2"])
 @pytest.mark.parametrize("kind", ["async", "threads"])

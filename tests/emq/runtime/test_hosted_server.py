@@ -68,6 +68,7 @@ def test_a_tls_line_is_replaced_after_a_restart_and_is_uncertain_during_a_freeze
         assert mail.enqueue(last, "") is emq.DUPLICATE
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("has_tls", [False, True], ids=["plain", "TLS"])
 def test_a_signal_handlers_exception_always_reaches_the_caller(hosted, has_tls: bool) -> None:
     _, *urls = hosted
@@ -102,6 +103,7 @@ async def test_a_full_server_with_tls_is_reported_as_such(hosted) -> None:
             await emq.connect(tls_url)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("protocol", [2, 3])
 @pytest.mark.parametrize("transport", ["unix", "tcp", "tls"])
 async def test_a_full_servers_error_says_what_uses_its_connections(hosted, transport, protocol) -> None:
@@ -135,6 +137,7 @@ for name in "abcde":
 """
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("has_outbox", [False, True])
 async def test_workers_need_the_connections_that_the_manual_says(hosted, tmp_path: Path, has_outbox) -> None:
     async def count_clients() -> int:
@@ -183,6 +186,7 @@ for name in "abc":
 """
 
 
+@pytest.mark.thorough
 async def test_three_busy_queues_leave_room_for_a_web_process(hosted, tmp_path: Path) -> None:
     async def worker_connections() -> int:
         return (await conn.command("CLIENT", "LIST")).count(b" name=worker ")

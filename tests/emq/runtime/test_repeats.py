@@ -64,6 +64,7 @@ class CrashingConnector:
         return reply
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_cron_fires_each_occurrence_once_over_a_year_in_three_zones_despite_crashes(
     conn: emq.Connector, queue: str
@@ -92,6 +93,7 @@ async def test_cron_fires_each_occurrence_once_over_a_year_in_three_zones_despit
     assert made == times
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_each_occurrence_creates_one_job_even_if_the_firing_workers_are_killed(
     conn: emq.Connector, valkey_url: str, queue: str, tmp_path: Path

@@ -45,6 +45,7 @@ async def test_one_timeout_discards_all_idle_connections(proxy: FaultProxy, queu
     assert failures <= 2
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @pytest.mark.realtime
 async def test_slow_upload_does_not_trigger_the_socket_timeout(valkey_url: str, queue: str) -> None:

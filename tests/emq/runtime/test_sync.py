@@ -183,6 +183,7 @@ print(mail.enqueue(emq.mint("JOB"), "of the parent again"))
 """
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @pytest.mark.parametrize("how", ["with hooks", "as uWSGI does"])
 async def test_producer_works_in_parent_and_children_after_a_fork(
@@ -296,6 +297,8 @@ print(left_open.queue(queue).counts().pending)
 """
 
 
+@pytest.mark.thorough
+@pytest.mark.sampled(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("patch", ["first", "after the import", "after the fork"])
 @needs_proc

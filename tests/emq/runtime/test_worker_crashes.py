@@ -66,6 +66,8 @@ async def suspects(make: Maker, count: int, expiries: int = 2) -> list[str]:
     return ids
 
 
+@pytest.mark.thorough
+@pytest.mark.sampled(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(("attempts", "crashes"), [(1, 3), (4, 4)])
 async def test_only_the_crashing_job_dies(valkey_url: str, queue: str, attempts: int, crashes: int) -> None:

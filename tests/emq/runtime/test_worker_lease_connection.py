@@ -82,6 +82,7 @@ async def test_a_worker_stops_claiming_when_its_keeper_cannot_reconnect(admin, m
     assert worker.stats.claimed == 0
 
 
+@pytest.mark.thorough
 async def test_a_short_job_runs_in_a_process_that_gevent_has_patched(valkey_url, jobs, tmp_path):
     pytest.importorskip("gevent")
     (tmp_path / "shop.py").write_text(

@@ -38,6 +38,7 @@ def failures(worker: Worker, operation: str) -> int:
     return worker._retries._failures.get(operation, 0)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("forget", [False, True], ids=["keeps its data", "forgets everything"])
 @pytest.mark.parametrize("when", ["parked", "working"])

@@ -81,6 +81,7 @@ fail.queue.call(lambda queue: run_until_empty(queue, emq.tasks(fail.app), option
 """
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @pytest.mark.parametrize("logs", ["", "with log events"])
 def test_sentry_gets_one_event_for_each_dead_job_in_its_own_scope(
@@ -130,6 +131,7 @@ async def test_a_task_that_raises_keyboard_interrupt_fails_alone(jobs: emq.Queue
     assert (stats.completed, stats.dead) == (2, 2)
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @pytest.mark.parametrize("keep_dead_ms", [None, 60_000])
 async def test_old_dead_letters_are_deleted_only_on_request(make: Maker, keep_dead_ms: int | None) -> None:

@@ -145,6 +145,8 @@ async def test_until_empty_waits_for_a_hook_whose_queue_is_unreachable(make_shop
     assert shop.deaths == [(LINES, "give up")]
 
 
+@pytest.mark.thorough
+@pytest.mark.sampled(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("task", [hook_tasks.kill_child, hook_tasks.kill_worker], ids=lambda task: task.name)
 async def test_the_hook_runs_after_a_process_is_killed(own_real_server, tmp_path, task):

@@ -46,6 +46,7 @@ async def test_child_process_is_reused_and_exits_with_the_worker(jobs: emq.Queue
         os.kill(pid, 0)
 
 
+@pytest.mark.thorough
 async def test_each_failure_fails_only_its_own_job(jobs: emq.Queue) -> None:
     reasons = {
         "exit": "ProcessDied: the task's process exited with status 3",
@@ -154,6 +155,7 @@ def test_script_can_define_the_task_and_import_time_is_excluded_from_the_timeout
     assert (run.stdout, run.stderr) == ("growing\nSquare(side=2)\n", "")
 
 
+@pytest.mark.thorough
 def test_a_script_without_a_main_guard_fails_with_a_hint_to_add_one(
     valkey_url: str, queue: str, tmp_path: Path
 ) -> None:

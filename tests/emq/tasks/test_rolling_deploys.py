@@ -58,6 +58,7 @@ async def test_job_waits_uncharged_at_the_head_of_its_lane(make: Maker, payload:
     assert await find_inconsistencies(make.conn, jobs.name) == []
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_job_that_no_worker_can_run_dies_with_the_reason_and_waits_again_if_requeued(
     make: Maker,

@@ -349,6 +349,7 @@ def types_with_values(draw: st.DrawFn, wrong: bool) -> tuple[Any, object]:
     return annotation, draw(values)
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @SEEDED
 @given(types_with_values(wrong=False))
@@ -358,6 +359,7 @@ def test_any_value_of_the_annotated_type_round_trips(case: tuple[Any, object]) -
     assert as_result(annotation, value) == value
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @SEEDED
 @given(types_with_values(wrong=True))

@@ -198,6 +198,7 @@ async def run_periodic(case: Case, **options) -> datetime:
     return datetime.fromtimestamp(repeat.next_ms // 1_000, UTC)
 
 
+@pytest.mark.sampled(24)
 @pytest.mark.parametrize(
     ("kind", "way"),
     [(kind, way) for kind in KINDS for way in (DJANGO_WAYS if "django" in kind else WAYS)],

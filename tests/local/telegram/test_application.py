@@ -91,6 +91,7 @@ async def control(tmp_path: Path) -> AsyncIterator[Control]:
     process.stdout.close()
 
 
+@pytest.mark.thorough
 async def test_the_control_api_performs_user_actions_and_returns_the_resulting_state(
     control: Control,
 ) -> None:
@@ -132,6 +133,7 @@ async def test_the_control_api_performs_user_actions_and_returns_the_resulting_s
     assert [each["first_name"] for each in await control("GET", "people")] == ["Ada"]
 
 
+@pytest.mark.thorough
 async def test_the_control_api_injects_faults_and_reports_invalid_requests(control: Control) -> None:
     ada = (await control("POST", "people", name="Ada", known=True))["id"]
     await control("POST", "faults", kind="refuse", method="sendMessage", status=429, retry_after_s=3)
@@ -148,6 +150,7 @@ async def test_the_control_api_injects_faults_and_reports_invalid_requests(contr
     assert "no POST nowhere" in (await control("POST", "nowhere"))["error"]
 
 
+@pytest.mark.thorough
 async def test_unconfirmed_updates_survive_a_killed_poller(control: Control) -> None:
     ada = (await control("POST", "people", name="Ada"))["id"]
     for number in range(3):
@@ -177,6 +180,7 @@ async def test_unconfirmed_updates_survive_a_killed_poller(control: Control) -> 
     assert [update["message"]["text"] for update in batch] == ["guess 0", "guess 1", "guess 2"]
 
 
+@pytest.mark.thorough
 def test_main_reports_a_port_in_use_in_one_line(tmp_path: Path) -> None:
     process, announcement = _start_server(tmp_path / "state.json")
     port = announcement["url"].rpartition(":")[2]

@@ -84,6 +84,7 @@ async def test_the_terminal_reports_a_full_disk_when_sending(
     assert note.endswith("telegram.json cannot be written: No space left on device.")
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_send_message_returns_500_on_a_full_disk_and_succeeds_on_retry(
     state_file: Path, ada: Person, bot: telegram.Bot, call: Call, monkeypatch: pytest.MonkeyPatch

@@ -163,6 +163,7 @@ async def _exercise_account(bot: telegram.Bot) -> None:
     await bot.delete_webhook()
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_every_update_and_response_validates_against_aiogram_types(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, aiogram: Any

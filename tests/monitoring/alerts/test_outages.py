@@ -212,6 +212,7 @@ async def test_full_disk(watch, sqlite_url, monkeypatch):
         await watched.expect_recovery("disk")
 
 
+@pytest.mark.thorough
 async def test_stale_backup_dead_worker_and_stuck_guess(watch, sqlite_url, tmp_path):
     async with watch(sqlite_url, backup_dir=tmp_path / "backups") as watched:
         write_backup(watched.settings, datetime.now(UTC) - timedelta(hours=31))

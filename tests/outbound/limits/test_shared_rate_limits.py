@@ -114,6 +114,7 @@ async def test_a_backoff_in_one_process_limits_replies_and_pauses_bulk_in_anothe
         await second.close()
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 @pytest.mark.realtime  # the queue server's clock spaces the permits, and a pause would bunch up their messages
 async def test_four_notifiers_stay_below_one_ceiling(harness: Harness, real_server_url: str) -> None:

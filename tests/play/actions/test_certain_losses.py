@@ -106,6 +106,7 @@ class Table:
         return result
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("kind", "level"), [("solo", Level.EASY), ("room", Level.EASY), ("room", Level.FIRST), ("daily", None)]
 )

@@ -49,6 +49,7 @@ def test_round_trip_copy_preserves_every_value(sqlite_url, empty_postgres_url, n
             assert revision.differences(tx) == []
 
 
+@pytest.mark.thorough
 @on_sqlite
 async def test_open_and_new_games_work_after_a_copy(own_postgres_url, deployment):
     bot = deployment.start("up")

@@ -28,6 +28,7 @@ def session_state(url):
         return [row for _ in range(4) for row in stack.enter_context(connected(url)).exec_driver_sql(query)]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("database_url", ["postgres"], indirect=True)
 async def test_bot_keeps_answering_during_a_pooled_backup_and_the_backup_can_be_restored(
     pooled, deployment, empty_postgres_url, file
@@ -50,6 +51,7 @@ async def test_bot_keeps_answering_during_a_pooled_backup_and_the_backup_can_be_
     assert len(contents(empty_postgres_url)["games"]) == 1
 
 
+@pytest.mark.thorough
 def test_restoring_an_archive_leaves_no_session_state(pooled, empty_postgres_url, file):
     url = pooled(empty_postgres_url)
     file.write_bytes(released_backup(url))

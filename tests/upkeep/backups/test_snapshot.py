@@ -38,6 +38,7 @@ def children(monkeypatch):
     return started
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 async def test_postgresql_backup_needs_no_pg_dump_and_can_be_restored(
     start, own_postgres_url, tmp_path, monkeypatch
@@ -129,6 +130,7 @@ def test_cron_backup_creates_its_folder_or_its_failure_is_reported(sqlite_url, t
     assert stat.S_IMODE((tmp_path / "var/backups").stat().st_mode) == 0o700
 
 
+@pytest.mark.thorough
 @pytest.mark.slow
 def test_a_failed_write_names_the_backup_and_not_the_database(database_url, tmp_path):
     file = tmp_path / "game.backup"
