@@ -346,7 +346,8 @@ class Connector:
 
         Args:
             migration_timeout_s: the maximum number of seconds to wait while the keys' hash slot migrates to another
-                cluster node. If the URL's ``migration_timeout`` is shorter, it applies instead.
+                cluster node. If the URL's ``migration_timeout`` is shorter, it applies instead. The two scripts that
+                extend leases ignore this argument, and always use the URL's value.
 
         Raises:
             Stale, NotActive, WrongKind, ServerRefused: the script or the server rejected the call.

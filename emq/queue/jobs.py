@@ -156,7 +156,8 @@ class Queue(Enqueueing):
                 if folded_into := await self._conn.command("HGET", k.job(id), "folded_into"):
                     raise Gone(f"debouncing passed its payload to {folded_into.decode()}; cancel that job")
                 raise Gone(
-                    "there is no such job, or it was completed; a job in an outbox is unknown until it is sent"
+                    f"queue {k.queue} has no such job, or it was completed; "
+                    "a job in an outbox is unknown until it is sent"
                 )
         await self.events.publish("cancelled", id)
         if reply == 2:

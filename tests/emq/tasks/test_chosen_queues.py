@@ -35,6 +35,13 @@ async def test_a_handle_follows_the_chosen_queue(emq_worker):
     assert (where.handle(blocking.id).status(), app.queue_names) == ("absent", ["mail"])
 
 
+def test_cancelling_through_a_handle_for_the_wrong_queue_names_the_queue_that_it_searched(emq_worker):
+    sent = where.using(queue="urgent").enqueue()
+
+    with pytest.raises(emq.Gone, match="queue mail has no such job"):
+        where.handle(sent.id).cancel()
+
+
 def test_a_batch_and_its_keys_follow_each_calls_queue(emq_worker):
     queues = ["urgent", None, "urgent", "bulk"]
 
