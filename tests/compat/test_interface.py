@@ -73,7 +73,6 @@ def test_django_options_and_worker_flags_match_earlier_releases():
     assert "flag emq_worker --backend VALUE" in lines
 
 
-@pytest.mark.thorough
 @pytest.mark.slow
 @pytest.mark.timeout(900)  # about 150 commands, one after another
 async def test_commands_variables_and_metrics_behave_as_in_earlier_releases(game):

@@ -46,6 +46,7 @@ def test_uv_run_plays_in_a_checkout(machine, checkout):
     machine.play_to_a_win(UV, "--directory", checkout, "run", "codemojex")
 
 
+@pytest.mark.smoke
 def test_make_install_needs_only_the_files_that_the_dockerfile_copies(machine, checkout):
     context = machine.folder / "context"
     context.mkdir()
