@@ -84,7 +84,7 @@ unexport PYTHONDONTWRITEBYTECODE
 NAMED := $(findstring tests/,$(ARGS))
 PYTEST := -m pytest --dist worksteal
 TESTS_MARKED = $(PYTEST) -n $(or $(TEST_JOBS),$(CORES)) $(if $(NAMED),,-m "$(1)")
-QUICK_TESTS_AND_FLOWS = $(call TESTS_MARKED,not (matrix or slow or smoke) and (thorough or not full))
+QUICK_TESTS_AND_FLOWS = $(call TESTS_MARKED,not (matrix or slow or whole_system))
 
 test: $(VENV)/tests style ## Install dependencies, check the style, and run the quick tests, which include the core's.
 	@$(BIN)/python $(call TESTS_MARKED,quick) --durations 5 --durations-min 1 $(ARGS)
@@ -108,7 +108,7 @@ test-lowest-emq: $(VENV)/tests ## Run emq's tests on the lowest dependency versi
 	@{ grep -o '"[a-z][][a-z-]*>=[0-9a-z.]*' packaging/emq/pyproject.toml | sed 's/"//; s/>=/==/'; echo 'opentelemetry-sdk>=1'; echo 'click>=8.3'; } \
 		| $(UV) pip compile --python build/$@ --resolution lowest-direct --no-strip-extras -o build/$@/floors.txt - >/dev/null
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e . --override build/$@/floors.txt
-	@build/$@/bin/python $(call TESTS_MARKED,thorough or not full) -p tests.support.old_libraries $(if $(NAMED),,tests/emq) $(ARGS)
+	@build/$@/bin/python $(call TESTS_MARKED,not whole_system) -p tests.support.old_libraries $(if $(NAMED),,tests/emq) $(ARGS)
 
 test-python: $(VENV)/tests ## Run the quick tests and flows on the newest supported Python, or WITH=VERSION or the path of an interpreter.
 	@$(UV) venv --clear --python $(or $(WITH),$(lastword $(SUPPORTED_PYTHONS))) build/$@

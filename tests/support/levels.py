@@ -23,6 +23,7 @@ MARKERS = {
     "thorough": "is too costly for every landing, so `.ci/run` leaves it to `.ci/run full`",
     "sampled(count)": "has many similar cases, so `.ci/run` runs only `count` of them on each server or database",
     "smoke": "stands in for its whole-system folder in `.ci/run`",
+    "whole_system": "is added to each test in a whole-system folder, so that the runs on other versions can omit it",
 }
 
 # The level of a test without markers. In all other folders, it is "quick".
@@ -82,10 +83,11 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
         item: level_of(_path_of(item), {marker.name for marker in item.iter_markers()}) for item in items
     }
     for item in _unsampled([item for item in items if levels[item] == "landing"]):
-        item.add_marker("thorough")
         levels[item] = "full"
     for item, level in levels.items():
         item.add_marker(level)
+        if level_of(_path_of(item)) == "full":
+            item.add_marker("whole_system")
 
 
 def _path_of(item: pytest.Item) -> Path:

@@ -148,3 +148,12 @@ def test_skipping_imports_loses_no_test_of_this_repository(level):
 
     # No import is skipped for an expression, even one that selects the same tests.
     assert collected(level) == collected(f"({level})")
+
+
+def test_the_folder_alone_makes_a_test_a_whole_system_test():
+    thorough = pytest.mark.thorough.mark
+    items = [Item(f"tests/{folder}/test_a.py::test", [thorough]) for folder in ("game", "system")]
+
+    levels.pytest_collection_modifyitems(items)
+
+    assert [bool(item.get_closest_marker("whole_system")) for item in items] == [False, True]
