@@ -5,20 +5,20 @@ from __future__ import annotations
 from unittest import mock
 
 import pytest
-from sqlalchemy import orm
+from sqlalchemy.orm import DeclarativeBase, Mapped, mapped_column
 
 import emq
 
 app = emq.App("redis://queue.example")
 
 
-class Base(orm.DeclarativeBase):
+class Base(DeclarativeBase):
     pass
 
 
 class User(Base):
     __tablename__ = "users"
-    id: orm.Mapped[int] = orm.mapped_column(primary_key=True)
+    id: Mapped[int] = mapped_column(primary_key=True)
 
 
 @app.task
