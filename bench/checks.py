@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from bench.records import Raw
 
 _MIN_ANSWERED_SHARE = 0.9  # below 1, because the last guesses are in flight when the window ends
-_SHED = "503 unavailable"
+_SHED = ("503 unavailable", "503 server_full")  # a request that timed out, and a newcomer who was turned away
 
 
 def kept_up(run: Raw) -> bool:
@@ -18,7 +18,7 @@ def kept_up(run: Raw) -> bool:
 def shed_requests(run: Raw) -> int:
     """Return the number of Mini App requests that were still refused with 503 when their client stopped retrying."""
     app = run["report"].get("miniapp")
-    return app["failures"].get(_SHED, 0) if app else 0
+    return sum(app["failures"].get(cause, 0) for cause in _SHED) if app else 0
 
 
 def section_failures(section: str, data: Raw) -> list[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bench import checks
 from bench.page import capacity, summary
 from bench.page.markdown import blocks, table
 from bench.page.summary import Headline
@@ -41,6 +42,12 @@ def section(data: Raw) -> str:
         "and starts the next game on a new stream. Players take no notes and ask for no reviews.",
         table(_COLUMNS, map(_row, runs)),
         f"{capacity.verdict(data)} The bot sent {sum(app['chat_messages'] for app in apps):,} chat messages.",
+        *(
+            f"In the run that measured the capacity on {run['database']}, {shed:,} requests were still refused "
+            "with 503 when their client stopped retrying."
+            for run in data["overload"]
+            if (shed := checks.shed_requests(run))
+        ),
         "The load is open-loop: latency runs from the moment a guess is due until its result arrives on the stream, "
         "so it includes any wait for a free player.\n"
         "Players connect over loopback, without a TLS proxy. CPU is the share of one core; the total includes the "
