@@ -100,7 +100,8 @@ def _bound(runs: Runs, *, held: bool = True) -> Runs:
     return [run] if run else []
 
 
-def _people_at_once(runs: Runs) -> str:
+def people_at_once(runs: Runs) -> str:
+    """Return the number of people who can tap at once, as the page prints it."""
     people = median(run["guesses_per_s"] * (THINK_S + run["taps_per_guess"]) for run in runs)
     return f"{'over ' * any(run['ran_out_of_players'] for run in runs)}{round(people, -1):,.0f}"
 
@@ -133,7 +134,7 @@ _PARTS: Mapping[str, tuple[str, str, Mapping[str, Column]]] = {
         "The aiogram bot, `bench/baseline/drivers/aiogram_bot.py`, stores nothing, and answers a key with a toast "
         "and ✅ with a message. Our CPU time includes the servers.",
         {
-            "People at once": _people_at_once,
+            "People at once": people_at_once,
             "Tapped guesses/s": _column("guesses_per_s", ".1f"),
             "CPU per guess, ms": _column("cpu_ms_per_guess", ".1f"),
         },

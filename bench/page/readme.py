@@ -6,7 +6,9 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from bench.baseline.bots import AIOGRAM, OURS
-from bench.page import distant, queues
+from bench.crowd.subjects import CURRENT, FAR
+from bench.databases import SQLITE
+from bench.page import crowd, distant, queues
 from bench.page.markdown import format_rate
 from bench.page.summary import Standing
 from bench.records import Raw, Record
@@ -35,11 +37,19 @@ def outdated_lines(readme: str, records: Mapping[str, Record]) -> list[str]:
         queues.standings(records["queues"].data)[1],
     )
     lines = [
+        *_tapping(records["crowd"].data["capacity"][CURRENT]),
         *_game(records["load"].data, records["baseline"].data),
         *(_row(label, hosted_app, measure) for label, measure in _HOSTED_ROWS.items()),
         *(_row(label, typed_tasks, measure) for label, measure in _BULK_ROWS.items()),
     ]
     return [line for line in lines if line not in readme]
+
+
+def _tapping(runs_by_database: Raw) -> list[str]:
+    phrases = {SQLITE: "serves about {} such players at once on SQLite", FAR: f"and about {{}} with {FAR}"}
+    return [
+        phrases[database].format(crowd.people_at_once(runs)) for database, runs in runs_by_database.items()
+    ]
 
 
 def _game(load: Raw, baseline: Raw) -> list[str]:

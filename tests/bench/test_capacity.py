@@ -13,11 +13,13 @@ import pytest
 from bench import __main__ as command
 from bench import checks, game, page, records
 from bench.databases import POSTGRES, SQLITE
+from bench.page import miniapp
 from bench.records import ROOT, Raw, Record
 
 RESULTS = records.load(ROOT / "bench/results")
 STAGES = ("answer", "sent to admitted", "admitted to scored", "scored to told")
 SHED = {"broken": ["7 requests failed with 503 unavailable"], "miniapp": {"failures": {"503 unavailable": 7}}}
+FULL = {"broken": ["3 requests failed with 503 server_full"], "miniapp": {"failures": {"503 server_full": 3}}}
 
 
 def swarm(options: Raw, database: str) -> Raw:
@@ -78,7 +80,7 @@ def bench(load: Raw, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Bench:
     return Bench(
         tmp_path,
         monkeypatch,
-        {"crowd": dict, "load": lambda: load, "miniapp": lambda: game.miniapp(game.Plan())},
+        {"load": lambda: load, "miniapp": lambda: game.miniapp(game.Plan())},
     )
 
 
@@ -106,8 +108,11 @@ def test_the_page_leads_with_the_runs_below_capacity_and_shows_overload_apart(be
         ("runs", {"rate_in_window": 135}, None),
         ("runs", {"rate_in_window": 134}, "only 134 of 150"),
         ("runs", SHED, "503"),
+        ("runs", FULL, "503"),
         ("runs", {"telegram": {"chat_violations": 2}}, "per-chat limit"),
         ("overload", SHED, None),
+        ("overload", FULL, None),
+        ("overload", FULL | {"broken": ["1 requests failed with 503 under_maintenance"]}, "maintenance"),
         ("overload", SHED | {"broken": [*SHED["broken"], "2 guesses have no score"]}, "no score"),
         ("overload", {"broken": ["1 requests failed with 500 internal_error"]}, "500"),
     ],
@@ -116,6 +121,15 @@ def test_only_an_overloaded_run_may_fall_behind_or_shed_requests(load, kind, cha
     load[kind][1]["report"] |= change
 
     assert [failure in found for found in checks.failures(load)] == ([True] if failure else [])
+
+
+def test_the_page_counts_the_requests_that_an_overloaded_mini_app_refused(load):
+    load["first_load"] = {"files": 1, "bytes": 1}
+    assert "refused" not in miniapp.section(load)
+
+    load["overload"][1]["report"]["miniapp"] = {"failures": {"503 unavailable": 7, "503 server_full": 3}}
+
+    assert "on PostgreSQL, 10 requests were still refused" in miniapp.section(load)
 
 
 def test_a_failed_check_is_on_the_page_and_fails_the_command_until_its_section_passes(bench, load, capsys):

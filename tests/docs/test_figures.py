@@ -23,7 +23,8 @@ COMPARISONS = [
     ("at pickups", "distant", "pickup_ms", [APP], ["huey"]),
     ("in less memory", "everyday", "mib", [APP], ["mayu"]),
     ("is faster than django-tasks-db", "everyday", "enqueue drain", [DJANGO], ["django-tasks-db"]),
-    ("slower than dramatiq and huey", "distant", "drain busy", ["dramatiq", "huey"], [DJANGO]),
+    ("slower than dramatiq", "distant", "drain busy", ["dramatiq"], [DJANGO]),
+    ("slower than huey at tasks that wait", "distant", "busy", ["huey"], [DJANGO]),
     ("mayu runs single tasks faster", "everyday", "drain", ["mayu"], [APP]),
     ("Oban starts committed jobs sooner", "transactions", "pickup_ms", ["emq's outbox"], ["Oban"]),
 ]  # fmt: skip
@@ -34,19 +35,20 @@ def test_the_readme_quotes_the_results():
 
 
 @pytest.mark.parametrize("database", ["SQLite", "PostgreSQL 2 ms away"])
-def test_the_readme_and_the_manual_quote_the_crowd_benchmark(database):
-    page = (ROOT / "bench/results/crowd.md").read_text("utf-8")
+def test_the_manual_quotes_the_crowd_benchmark(database):
+    page = (ROOT / "bench/README.md").read_text("utf-8")
     tapping, _, chat, app, *_ = re.findall(
         rf"^\| This version \| {database} \| ([\d,]+) ", page, re.MULTILINE
     )
 
-    assert re.search(rf"about {tapping} [a-z ]*{database}", README)
     assert f"| {database} | {tapping} | {chat} | {app} |" in (ROOT / "docs/operating/scale.md").read_text(
         "utf-8"
     )
 
 
-@pytest.mark.parametrize("label", ["answers about ", "answer takes ", "tasks/s | ", "pickup, ms | "])
+@pytest.mark.parametrize(
+    "label", ["serves about ", "and about ", "answers about ", "answer takes ", "tasks/s | ", "pickup, ms | "]
+)
 def test_a_changed_figure_is_noticed(label):
     assert readme.outdated_lines(README.replace(label, f"{label}1"), RESULTS)
 
