@@ -28,7 +28,7 @@ _INTRO = """# Benchmarks
 
 How fast the game answers its players, and how the emq job queue compares with others.
 `make bench` writes this page from the raw results in [results](results).
-[A crowd](results/crowd.md) compares tapping players and a rush of newcomers with the previous release."""
+[A separate run](results/crowd.md), at the commit that it names, compares a crowd with the previous release."""
 
 _METHOD = Path(__file__).with_name("method.md.in").read_text("utf-8")
 

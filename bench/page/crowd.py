@@ -137,6 +137,7 @@ _PARTS: Mapping[str, tuple[str, str, Mapping[str, Column]]] = {
             "People at once": people_at_once,
             "Tapped guesses/s": _column("guesses_per_s", ".1f"),
             "CPU per guess, ms": _column("cpu_ms_per_guess", ".1f"),
+            "Result p50, ms": _column("result_ms.p50"),
         },
     ),
     "tappers": (

@@ -46,7 +46,7 @@ def outdated_lines(readme: str, records: Mapping[str, Record]) -> list[str]:
 
 
 def _tapping(runs_by_database: Raw) -> list[str]:
-    phrases = {SQLITE: "serves about {} such players at once on SQLite", FAR: f"and about {{}} with {FAR}"}
+    phrases = {SQLITE: "serves about {} tapping players at once on SQLite", FAR: f"and about {{}} with {FAR}"}
     return [
         phrases[database].format(crowd.people_at_once(runs)) for database, runs in runs_by_database.items()
     ]
@@ -63,8 +63,8 @@ def _game(load: Raw, baseline: Raw) -> list[str]:
         f"an overloaded bot answers about {round(overload['report']['rate_in_window'], -1):,.0f} "
         "typed guesses a second.",
         f"At half of that rate, the median answer takes {run['report']['latencies']['answer']['p50']:,.0f} ms. "
-        f"Against an aiogram bot that stores nothing, it has {peak:.1f} times the peak rate, "
-        f"and uses {quiet_cpu:.1f} times the CPU under a light load.",
+        f"The bot's peak rate is {peak:.1f} times that of an aiogram bot that stores nothing, "
+        f"but under a light load it uses {quiet_cpu:.1f} times as much CPU.",
     ]
 
 

@@ -82,7 +82,7 @@ def test_the_page_is_written_once_every_part_is_measured(run_command):
 
     assert run_command(OLD, "--resume") == set(measuring.DEFAULT_PARTS) - {"app", "typed"}
     text = command.REPORT.read_text("utf-8")
-    assert f"| {CURRENT} | SQLite | 560 | 40.0 |" in text
+    assert f"| {CURRENT} | SQLite | 560 | 40.0 |  | 500 |" in text
     assert "| Tapped guesses/s, far ÷ SQLite | ≥ 0.6 | 0.25 | 1.00 |" in text
     assert "| ≥ 1.5 | 1.00 | **1.00** |" in text
     assert "| ≤ 15 | inf | 2.00 |" in text

@@ -15,18 +15,22 @@ pytestmark = pytest.mark.slow
 
 README = readme.read_front_pages(ROOT)
 RESULTS = records.load(ROOT / "bench/results")
-APP, DJANGO = "emq.App", "emq's Django backend"
+APP, DJANGO, OUTBOX = "emq.App", "emq's Django backend", "emq's outbox"
 
 # The README's words, the section and measures that they rest on, and whose results must be above whose.
 COMPARISONS = [
     ("faster than dramatiq, huey and Celery", "distant", "drain busy", [APP], ["dramatiq", "huey", "Celery"]),
     ("at pickups", "distant", "pickup_ms", [APP], ["huey"]),
-    ("in less memory", "everyday", "mib", [APP], ["mayu"]),
+    ("in less memory", "everyday", "mib", [APP], ["mayu", "huey"]),
+    ("start a new job sooner", "everyday", "pickup_ms", [APP], ["mayu", "huey"]),
+    ("but uses more memory", "everyday", "mib", [DJANGO], ["django-tasks-db"]),
     ("is faster than django-tasks-db", "everyday", "enqueue drain", [DJANGO], ["django-tasks-db"]),
     ("slower than dramatiq", "distant", "drain busy", ["dramatiq"], [DJANGO]),
     ("slower than huey at tasks that wait", "distant", "busy", ["huey"], [DJANGO]),
     ("mayu runs single tasks faster", "everyday", "drain", ["mayu"], [APP]),
-    ("Oban starts committed jobs sooner", "transactions", "pickup_ms", ["emq's outbox"], ["Oban"]),
+    ("start committed jobs sooner", "transactions", "pickup_ms", [OUTBOX], ["PgQueuer", "procrastinate", "Oban"]),
+    ("PgQueuer and Oban also commit faster", "transactions", "enqueue", ["PgQueuer", "Oban"], [OUTBOX]),
+    ("PgQueuer clears a backlog faster", "transactions", "drain", ["PgQueuer"], [OUTBOX]),
 ]  # fmt: skip
 
 
