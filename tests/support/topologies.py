@@ -104,9 +104,9 @@ class TestCluster:
 
     def _settled(self, node: ClusterNode) -> bool:
         info = node.text("CLUSTER", "INFO")
-        return all(
-            fact in info for fact in ("cluster_state:ok", "cluster_known_nodes:4", "cluster_current_epoch:4")
-        )
+        # With `cluster-require-full-coverage no`, the state is ok even before the node has learned who owns every slot.
+        facts = ("state:ok", "slots_ok:16384", "known_nodes:4", "current_epoch:4")
+        return all(f"cluster_{fact}" in info for fact in facts)
 
 
 def _replication_info(node: ClusterNode, name: str) -> int:
