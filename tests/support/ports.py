@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import os
+import random
 import socket
 import sys
-import time
 from collections.abc import Iterator
 
 
@@ -22,14 +23,23 @@ def held(port: int = 0) -> Iterator[int]:
         yield port
 
 
+def _own_ports() -> Iterator[int]:
+    """Cycle through this pytest worker's ports, so that no other worker takes one before its server has bound it."""
+    workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
+    worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+    ports = list(_PORTS[worker % workers :: workers])
+    random.SystemRandom().shuffle(ports)  # so that separate test runs seldom try the same port
+    return itertools.cycle(ports)
+
+
+_PORTS = range(10_000, 30_000)
+_candidate_ports = _own_ports()
+
+
 def free_ports(count: int) -> list[int]:
     """Return unused ports below the ephemeral range."""
     found: list[int] = []
-    seed = os.getpid() * 37 + time.monotonic_ns() // 1_000_000
-    for step in range(20_000):
-        port = 10_000 + (seed + step * 101) % 20_000
-        if port in found:
-            continue
+    for port in itertools.islice(_candidate_ports, len(_PORTS)):
         with socket.socket() as probe:
             try:
                 probe.bind(("127.0.0.1", port))
