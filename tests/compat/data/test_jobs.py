@@ -443,3 +443,22 @@ async def test_health_checks_read_the_recorded_streaks_and_samples(release, empt
     [(age_minutes, sample)] = waiting.samples.items()
     assert 2 <= age_minutes < 10
     assert sample.due == 1
+
+
+@releases_with("deaths")
+async def test_each_recorded_death_and_each_marked_job_runs_its_hook_once(conn, release):
+    app, reports = emq.App(conn.url), {}
+
+    @app.task(queue="deaths.hooks", priority=10)
+    async def export_failed(job: emq.HeldJob, report: str) -> None:
+        reports[job.id] = report
+
+    @app.task(queue="deaths", attempts=1, on_dead=export_failed)
+    async def export(report: str) -> None:
+        raise emq.Dead("out of paper")
+
+    for name in app.queue_names:
+        await emq.Worker(conn.queue(name), emq.tasks(app)).run(until_empty=True)
+
+    assert sorted(reports.values()) == ["recorded", "taken", "waiting"]
+    assert reports[IDS[release]["deaths"]["hook"]] == "taken"

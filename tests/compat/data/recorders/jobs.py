@@ -354,6 +354,22 @@ async def skipped_repeats(conn: emq.Connector, ids: Ids) -> None:
     ids["running"] = running.id
 
 
+async def deaths(conn: emq.Connector, ids: Ids) -> None:
+    """Two jobs have died, and the hook of the first has an id but was not enqueued. A third job has not run."""
+    from emq.queue.deaths import take_deaths  # no public call stops between taking a record and enqueueing
+
+    app, queue = emq.App(conn.url), conn.queue("deaths")
+    failed = app.task(queue="deaths.hooks", name="export_failed", priority=10)(lambda report: None)
+    export = app.task(queue=queue.name, name="export", attempts=1, on_dead=failed)(lambda report: None)
+    for report in ("taken", "recorded"):
+        await export.aenqueue(report)
+        [job] = await queue.claim_batch(1)
+        await queue.retry(job.id, job.token, max_attempts=1, error="out of paper")
+        if report == "taken":
+            [ids["hook"]] = await take_deaths(queue)
+    ids["waiting"] = (await export.aenqueue("waiting")).id
+
+
 async def journal(conn: emq.Connector, ids: Ids) -> None:
     """One schedule's run has died, and another's must not overlap. Its worker keeps running, so this scene is last."""
     app, queue = emq.App(conn.url), conn.queue("journal")
@@ -393,6 +409,7 @@ async def main(redis_url: str, report_file: str) -> None:
         declarations,
         failure_origins,
         skipped_repeats,
+        deaths,
         journal,
     ]
     report: dict[str, Ids] = defaultdict(Ids)
