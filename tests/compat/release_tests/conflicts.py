@@ -120,20 +120,7 @@ DJANGO_PROJECT_CONFLICTS = {
 
 # The lines of the previous release's game flows that may fail, as {reason: {file: [line]}}. List a line only
 # if it checks wording, the absence of a new button, an internal name, or a result that the changelog corrects.
-OUTDATED_LINES = {
-    "d5ff041": {
-        "Play on a new post keeps a player in the contest.": {
-            "test_contest.py": [111, 281],
-            "test_contest_unscheduled.py": [175],
-        },
-        "Posts go on while members play.": {"test_contest_unscheduled.py": [96, 97]},
-        "Wording: a post does not count its members, and a group's /top has a heading for races.": {
-            "test_contest_members.py": [57, 99],
-            "test_ratings.py": [167],
-        },
-        "The greeting has a new first button.": {"test_groups.py": [34], "test_second_day.py": [204]},
-    }
-}
+OUTDATED_LINES = {"74df03b": {}}
 
 
 def reason_for(release, test):

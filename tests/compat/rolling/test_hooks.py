@@ -1,56 +1,89 @@
-"""The previous release's workers run the jobs of tasks that have `on_dead`, and leave the records of deaths alone."""
+"""An app's hooks run once for each death, whichever release's worker sees the death or enqueues the hook."""
 
 from __future__ import annotations
 
+import asyncio
 import os
-import subprocess
 import sys
+
+import pytest
 
 import emq
 from tests.support import releases
 
-OLD_TASKS = """
+TASKS = """
 import emq
 
 app = emq.App()
 
-@app.task(attempts=1)
-def divide(divisor: int) -> float:
-    return 1 / divisor
+@app.task(queue="hooks", priority=5)
+def division_failed(number: int) -> None:
+    with open("deaths", "a") as file:
+        file.write(f"{number}\\n")
 
-@app.task
-def division_failed(divisor: int) -> None: ...
+@app.task(attempts=1, on_dead=division_failed)
+def divide(number: int) -> float:
+    return number / (number % 2)
+
+tasks = emq.tasks(app)
+
+async def wrapper(job):
+    return await tasks(job)
 """
 
-app, deaths = emq.App(), []
+TASKS_WITHOUT_HOOKS = TASKS.replace(", on_dead=division_failed", "")
+
+app = emq.App()
 
 
-@app.task
-def division_failed(divisor: int) -> None:
-    deaths.append(divisor)
+@app.task(queue="hooks", priority=5)
+def division_failed(number: int) -> None: ...
 
 
 @app.task(attempts=1, on_dead=division_failed)
-def divide(divisor: int) -> float:
-    return 1 / divisor
+def divide(number: int) -> float: ...
 
 
-def test_an_old_worker_runs_marked_jobs_and_only_a_new_one_records_a_death(tmp_path, emq_server, emq_worker):
-    releases.require()
-    (tmp_path / "jobs.py").write_text(OLD_TASKS)
-    divide.enqueue(7)
-    divide.queue.call(_dead_letter_one)
-    half, routed, dying = divide.enqueue(2), divide.using(queue="urgent").enqueue(4), divide.enqueue(0)
+@pytest.fixture
+def work(tmp_path, emq_server, emq_worker):
+    """Run a release's worker until it is idle, and return the arguments of all the hooks that have run."""
 
-    subprocess.run(
-        [sys.executable, "-m", "emq", "work", "jobs:app", "default", "urgent", "--until-empty"],
-        cwd=tmp_path,
-        env=os.environ | {"PYTHONPATH": str(releases.OLD.root), "REDIS_URL": emq_server},
-        check=True,
+    async def work(release, *words, tasks=None):
+        releases.require(release)
+        if not (module := tmp_path / "jobs.py").exists() or tasks:
+            module.write_text(tasks or TASKS)
+        process = await asyncio.create_subprocess_exec(
+            *(sys.executable, "-B", "-m", "emq", "work", *words, "--until-empty", "--poll", "0.01"),
+            cwd=tmp_path,
+            env=os.environ | {"PYTHONPATH": str(release.root), "REDIS_URL": emq_server},
+        )
+        assert await process.wait() == 0
+        (deaths := tmp_path / "deaths").touch()
+        return sorted(map(int, deaths.read_text().split()))
+
+    return work
+
+
+async def test_a_worker_of_0_7_0_runs_marked_jobs_and_leaves_the_records_alone(work):
+    await divide.aenqueue(2)
+    await divide.queue.acall(_dead_letter_one)
+    calls = [divide.prepare(1), divide.using(queue="urgent").prepare(3), divide.prepare(4)]
+    first, routed, dying = await app.aenqueue_many(calls)
+
+    assert await work(releases.VERSION_0_7, "jobs:app", "default", "urgent", tasks=TASKS_WITHOUT_HOOKS) == []
+    assert await work(releases.NEW, "jobs:app", tasks=TASKS) == [2]
+    assert (await first.result(), await routed.result(), await dying.status()) == (1, 3, "dead")
+
+
+@pytest.mark.parametrize("handler", ["jobs:app", "jobs:wrapper"])
+async def test_each_death_has_one_hook_beside_a_worker_of_the_previous_release(work, handler):
+    await app.aenqueue_many([divide.prepare(number) for number in range(1_000)])
+
+    await asyncio.gather(
+        work(releases.OLD, "jobs:app", "default"), work(releases.NEW, handler, "default", "--concurrency=2")
     )
-    emq_worker(app)
 
-    assert (half.result(), routed.result(), dying.status(), deaths) == (0.5, 0.25, "dead", [7])
+    assert await work(releases.NEW, "jobs:app", "hooks") == [*range(0, 1_000, 2)]
 
 
 async def _dead_letter_one(queue: emq.Queue) -> None:
