@@ -21,6 +21,8 @@ bytes = whole(bytes)
 if not bytes then
   return redis.error_reply('EMQARG bytes must be a whole number')
 end
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
+redis.call('PERSIST', hooks)
 local records = redis.call('HGETALL', hooks)
 for i = 2, #records, 2 do
   bytes = bytes - #records[i]

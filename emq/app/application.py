@@ -23,7 +23,7 @@ from ..support.background import is_async
 from ..support.signatures import signature
 from ..worker.job import HeldJob
 from ..worker.options import Lifespan, require_lifespan
-from ..worker.workload import unadopted_apps
+from ..worker.workload import all_apps, unadopted_apps
 from .app_task import AppDecorator, AppTask
 from .celery_hints import APP_ATTRIBUTES, TASK_OPTIONS, advice_for, getattr_with
 from .handles import SyncTaskHandle, TaskHandle
@@ -99,6 +99,7 @@ class App:
         self.middleware: list[AppMiddleware] = list(middleware)
         self.outbox: AppOutbox | None = outbox
         check_app(self)
+        all_apps.add(self)
         unadopted_apps[self] = _creates_jobs
 
     if not TYPE_CHECKING:
@@ -138,6 +139,13 @@ class App:
         Calling this at import tells ``emq work`` that a queue which no task uses is not a misspelling.
         """
         return self._queues.get(name) or self._queues.setdefault(name, self._producer.queue(name))
+
+    def _sends_calls_to(self, queue: str) -> bool:
+        # The queues of `App.queue` do not count, because a program may use them to enqueue raw payloads.
+        # The tasks are copied, because another thread may be importing more of them.
+        return queue in self._chosen_queues or any(
+            task.queue_name == queue for task in [*self._tasks.values()]
+        )
 
     @cached_property
     def _producer(self) -> sync.Producer:

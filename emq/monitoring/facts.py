@@ -134,6 +134,7 @@ class Facts:
         lanes: the depth and the concurrency limit of the lanes that have a long run.
         keys: for each long run that has a key, the job that holds that key now: itself, or one that waits for it.
         suspects: the jobs with expired leases, if several workers have been lost.
+        pending_hooks: the number of records of deaths whose ``on_dead`` task has not been enqueued.
     """
 
     queue: str
@@ -159,6 +160,7 @@ class Facts:
     keys: Mapping[str, str] = field(default_factory=dict)
     suspects: Sequence[Suspect] = ()
     blockers: Sequence[Blocker] = ()
+    pending_hooks: int = 0
 
     @property
     def alive(self) -> list[WorkerRow]:
@@ -193,13 +195,15 @@ async def gather_facts(queue: Queue, snapshot: Snapshot | None = None) -> Facts:
     k = Keyspace(queue.name)
     now_ms = await queue.conn.clock(k.base)
     minute, forgotten_ms = now_ms // MINUTE_MS, now_ms - HOUR_MS
-    stopped, samples, streaks, unknown, *minutes = await queue.conn.pipeline(
+    stopped, samples, streaks, unknown, deaths, hooks, *minutes = await queue.conn.pipeline(
         [
             # A stopped worker's score is set so that it is forgotten a minute later.
             ("ZRANGE", k.journal + "seen", forgotten_ms, forgotten_ms + MINUTE_MS, "BYSCORE", "WITHSCORES"),
             ("LRANGE", k.journal + "backlog", 0, -1),
             ("HGETALL", k.journal + "streaks"),
             ("HGETALL", k.journal + "unknown"),
+            ("LLEN", k.deaths),
+            ("HLEN", k.hooks),
             *(("HGETALL", f"{k.journal}jobs:{minute - age}") for age in range(WINDOW_MINUTES)),
         ]
     )
@@ -228,6 +232,7 @@ async def gather_facts(queue: Queue, snapshot: Snapshot | None = None) -> Facts:
         streaks={task: Streak(*each) for task, text in fields_of(streaks).items() for each in _triples(text)},
         unknown=await _read_waits(queue, fields_of(unknown)),
         schedules=await _read_schedules(queue),
+        pending_hooks=checked(deaths) + checked(hooks),
     )
     if facts.backlog.due and any(age and sample.due for age, sample in facts.samples.items()):
         shares, unserved = await read_waiting(queue, now_ms)

@@ -353,6 +353,13 @@ def _held_jobs(facts: Facts) -> Iterator[Finding]:
         yield Finding(queue, message, "parents")
     if counts.dead:
         yield Finding(queue, f"Queue {queue} has {format_count(counts.dead, 'dead letter')}.", "dead")
+    if facts.pending_hooks:
+        message = (
+            f"Queue {queue} has {format_count(facts.pending_hooks, 'pending on_dead hook')}, which a purge keeps. "
+            "If an app uses the queue, its workers enqueue them. If not, they come from raw payloads and must never "
+            'run: delete them as the manual describes under "Pending hooks".'
+        )
+        yield Finding(queue, message, "workers")
 
 
 # Tasks and schedules

@@ -3,23 +3,23 @@
 A Lua script can dead-letter a job that no worker is running, such as a parent whose child has failed. The script does
 not know the task's options, so the job's payload names the hook in its ``on_dead`` member, which is called the mark.
 A script that dead-letters a job with a mark stores a copy of the payload as a record of the death; see
-lua/shared/death.lua. Workers read these records later, and enqueue the hooks.
+lua/shared/death.lua. An app's workers read these records later, and enqueue the hooks.
 """
 
 from __future__ import annotations
 
 import json
 import logging
+from collections.abc import Sequence
 from typing import NamedTuple
 
+from ..connection.connector import Connector
+from ..connection.resp import ServerError
 from ..errors import ServerRefused
-from ..ids import mint
+from ..ids import gate_group, mint
 from ..keys import Keyspace
-from ..results import Refused
 from ..scripts import script
 from .jobs import Queue
-from .outgoing import Batch, Outgoing, send_batch
-from .send_options import SendOptions
 
 BATCH_SIZE = 100
 BATCH_BYTES = 1_000_000
@@ -54,21 +54,47 @@ class Mark(NamedTuple):
         return cls(queue, lane, task, own_mark)
 
 
-async def enqueue_hooks(queue: Queue) -> None:
-    """Enqueue the hook of every recorded death in a queue, and delete the records.
+class Hook(NamedTuple):
+    """The job that runs a hook. Its ``lane`` is an empty string if it has none."""
+
+    queue: str
+    id: str
+    payload: bytes
+    lane: str
+
+
+async def enqueue_hooks(queue: Queue) -> bool:
+    """Enqueue the hook of every recorded death in a queue, and delete the records. Return whether there were any.
+
+    Call this only for an app's queue, because it runs whichever task a payload names.
 
     Raises:
         EmqError: some hooks could not be enqueued. Their records remain for the next call.
     """
+    had_records = False
     while records := await take_deaths(queue):
         hooks = [hook for id, payload in records.items() if (hook := _read_hook(id, payload))]
-        verdicts = (await send_batch(queue.conn, Batch(*zip(*hooks, strict=True))))[0] if hooks else ()
-        answers = zip(hooks, verdicts, strict=True)
-        refusals = {hook.id: verdict for hook, verdict in answers if isinstance(verdict, Refused)}
+        refusals = await send_batch(queue.conn, hooks)
         if not (finished_ids := records.keys() - refusals.keys()):
             refusal = refusals.popitem()[1]
             raise ServerRefused(refusal.code, refusal.message)
         await queue.conn.command("HDEL", Keyspace(queue.name).hooks, *finished_ids)
+        had_records = True
+    return had_records
+
+
+async def send_batch(conn: Connector, hooks: Sequence[Hook]) -> dict[str, ServerError]:
+    """Enqueue hooks, with one round trip for each of their queues. Return the errors of the refused ones by id.
+
+    Source: lua/enqueue_hook.lua
+    """
+    refusals: dict[str, ServerError] = {}
+    for k in map(Keyspace, {hook.queue for hook in hooks}):
+        own = [hook for hook in hooks if hook.queue == k.queue]
+        calls = [((k.job(hook.id), k.base), (hook.id, hook.payload, hook.lane)) for hook in own]
+        replies = zip(own, await conn.flush(script("enqueue_hook"), calls), strict=True)
+        refusals |= {hook.id: reply for hook, reply in replies if isinstance(reply, ServerError)}
+    return refusals
 
 
 async def take_deaths(queue: Queue) -> dict[str, bytes]:
@@ -83,7 +109,7 @@ async def take_deaths(queue: Queue) -> dict[str, bytes]:
     return dict(zip(map(bytes.decode, reply[::2]), reply[1::2], strict=True))
 
 
-def _read_hook(id: str, payload: bytes) -> Outgoing | None:
+def _read_hook(id: str, payload: bytes) -> Hook | None:
     """Return the job that runs the hook named in a dead job's payload, or ``None`` if that payload is malformed."""
     try:
         call = json.loads(payload)
@@ -91,8 +117,8 @@ def _read_hook(id: str, payload: bytes) -> Outgoing | None:
         Keyspace(mark.queue)
         hook = {"task": mark.task, "on_dead": mark.own_mark} if mark.own_mark else {"task": mark.task}
         hook |= {name: call[name] for name in ("arguments", "trace") if name in call}
-        text = json.dumps(hook, ensure_ascii=False, separators=(",", ":")).encode().decode()
-        return Outgoing(mark.queue, id, text, SendOptions(lane=mark.lane or None))
+        text = json.dumps(hook, ensure_ascii=False, separators=(",", ":")).encode()
+        return Hook(mark.queue, id, text, mark.lane and gate_group(mark.lane))
     except (ValueError, LookupError, AttributeError, RecursionError) as error:
         log.error(
             "a dead job's payload has a malformed on_dead member, so no hook runs: %.200s",

@@ -136,21 +136,25 @@ async def _run_queues(
     make_worker: Callable[..., Any] = LoneWorker,
 ) -> WorkerStats:
     """Work on each queue in turn, until none has a job. A task may enqueue in any of them."""
-    total = WorkerStats()
+    total, workers = WorkerStats(), list[Any]()
+
+    def add_worker(*args: Any, **kwargs: Any) -> Any:
+        workers.append(make_worker(*args, **kwargs))
+        return workers[-1]
 
     async def work_on(some_queues: Sequence[Queue]) -> None:
         nonlocal total
         for queue in some_queues:
-            stats = await _run_workers(queue, handler, None, options, skip_delays, raise_errors, make_worker)
+            stats = await _run_workers(queue, handler, None, options, skip_delays, raise_errors, add_worker)
             total = _sum_stats(total, stats)
 
     async with _test_run(handler, options, raise_errors) as options:
         while True:
-            claimed_before = total.claimed
+            workers.clear()
             await work_on(queues)
             # The other queues are found only now, because the first worker has relayed the outbox.
             await work_on(chosen_queues := await _find_chosen_queues(queues, handler))
-            if total.claimed == claimed_before or len(queues) + len(chosen_queues) == 1:
+            if not any(worker._has_progressed for worker in workers) or len(queues) + len(chosen_queues) == 1:
                 return total
             skip_delays = skip_delays is True  # a duration is skipped only once
 

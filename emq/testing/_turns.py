@@ -48,6 +48,7 @@ class Turns:
     def __init__(self, factories: Sequence[Callable[[], SelectiveWorker]]) -> None:
         self._factories = factories
         self.stats = WorkerStats()
+        self._has_progressed = False
 
     async def run(self, *, until_empty: bool) -> None:
         """Return once every factory's worker has run since the last job."""
@@ -56,4 +57,5 @@ class Turns:
             worker = next(turns)()
             await worker.run(until_empty=until_empty)
             self.stats = _sum_stats(self.stats, worker.stats)
-            turns_left = (len(self._factories) if worker.stats.claimed else turns_left) - 1
+            self._has_progressed |= worker._has_progressed
+            turns_left = (len(self._factories) if worker._has_progressed else turns_left) - 1

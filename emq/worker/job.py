@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import json
-from collections.abc import AsyncIterator, Iterable, Sequence
+from collections.abc import AsyncIterator, Collection, Iterable, Sequence
 from functools import partial
 from typing import Any, NamedTuple, Protocol, TypeVar
 
@@ -245,10 +245,13 @@ class HeldJob(NamedTuple):
         return f"<HeldJob {self.id}, attempt {self.attempt} of {self.max_attempts}: {brief(self.payload)}>"
 
 
-def _child_ids(payload: bytes, name: str, all_ids: Iterable[str]) -> Iterable[str]:
-    """Return the children that call the named task. Only a prepared flow lists them; in any other, all children do."""
-    try:
-        ids: list[str] = json.loads(without_envelope(payload))["children"].get(name, [])
-    except (ValueError, TypeError, LookupError, AttributeError):
-        return all_ids
-    return ids
+def _child_ids(payload: bytes, name: str, all_ids: Collection[str]) -> Iterable[str]:
+    """Return the children that call the named task. Only a prepared flow lists them; in any other, all children do.
+
+    A raw payload may have a ``children`` member too. It is ignored, because it does not list the job's real children.
+    """
+    with contextlib.suppress(ValueError, TypeError, LookupError, AttributeError, RecursionError):
+        listed: dict[str, list[str]] = json.loads(without_envelope(payload))["children"]
+        if {id for ids in listed.values() for id in ids}.issuperset(all_ids):
+            return listed.get(name, [])
+    return all_ids

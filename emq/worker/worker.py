@@ -132,7 +132,8 @@ class Worker:
         self._retries = Retries(queue.name, self._stopping)
         self._keeper = LeaseKeeper(conn.url, queue.name, self._options.lease_ms, wire=conn.wire)
         self._flow_delivery = FlowDelivery(queue, self._retries)
-        self._hook_delivery = HookDelivery(queue)
+        self._workload = self._read_workload(any_handler := batch if handler is None else handler)
+        self._hook_delivery = HookDelivery(queue, self._workload)
         self._waiting = Waiting(queue, self._retries)
         self._maintenance = Maintenance(
             queue,
@@ -144,7 +145,6 @@ class Worker:
             self._watch_repeats,
         )
         self._publisher = EventPublisher(queue.events, self._options.events)
-        self._workload = self._read_workload(any_handler := batch if handler is None else handler)
         self._death_reporter = DeathReporter(queue, self._workload)
         self._completer = Completer(
             self._jobs, self._retries, self._on_settled, self._publisher, self._death_reporter.add
@@ -237,6 +237,15 @@ class Worker:
         if self._ended_stuck or has_stuck_handler(self._dispatcher, self._options.lease_ms):
             return Stuck.HANDLER
         return None
+
+    @property
+    def _has_progressed(self) -> bool:
+        """Whether the worker has done anything that may add jobs to a queue that another worker has found empty."""
+        return (
+            bool(self._claimed_count)
+            or self._flow_delivery.has_delivered
+            or self._hook_delivery.has_delivered
+        )
 
     async def run(self, *, until_empty: bool = False) -> None:
         """Process jobs until ``stop()`` is called.
@@ -391,8 +400,7 @@ class Worker:
                 await self._death_reporter.drained()  # the application may enqueue a job in response
                 await self._maintenance.reap_now()
                 is_idle = await self._flow_delivery.deliver()
-                if self._workload.has_hooks:
-                    is_idle &= await self._hook_delivery.deliver()
+                is_idle &= await self._hook_delivery.deliver()
                 if self._outbox_relay is not None:
                     is_idle &= await self._outbox_relay.drain()
                 await self._maintenance.promote_now()

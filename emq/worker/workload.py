@@ -10,7 +10,7 @@ import logging
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, WeakSet
 
 if TYPE_CHECKING:
     from ..connection.connector import Connector
@@ -26,6 +26,9 @@ ATTRIBUTE = "__emq_workload__"
 """Where a handler has its workload. `functools.wraps` copies it to a wrapper."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
+
+all_apps: WeakSet[Any] = WeakSet()
+"""Every `emq.App` in this process."""
 
 unadopted_apps: WeakKeyDictionary[Any, Callable[[Any, str], bool]] = WeakKeyDictionary()
 """The apps that no worker has run yet. Each has a function that says whether it needs a worker to fill a queue."""
@@ -44,7 +47,6 @@ class Workload:
         lifespan: the lifespan to use if the worker's options have none.
         finishing: the names of the tasks that a stopping worker waits for.
         finishes_single_attempts: whether it also waits for every job that could not run again.
-        has_hooks: whether any task has ``on_dead``.
         other_queues: returns the queues that the apps use besides, such as those that calls have chosen.
         turn: a lock that each call holds, so that the workers of several queues run one job at a time between them.
         marks_start: whether the handler calls `emq.worker.running.slots.start_with` to mark its own jobs.
@@ -62,7 +64,6 @@ class Workload:
     lifespan: Lifespan | None = None
     finishing: Collection[str] = ()
     finishes_single_attempts: bool = False
-    has_hooks: bool = False
     other_queues: Callable[[], Collection[str]] = lambda: ()
     turn: asyncio.Lock | None = None
     marks_start: bool = False
@@ -76,6 +77,15 @@ class Workload:
     def of(handler: object) -> Workload:
         """Return the workload of a handler."""
         return getattr(handler, "__dict__", {}).get(ATTRIBUTE) or Workload()
+
+    @staticmethod
+    def is_carried_by(handler: object) -> bool:
+        """Return whether a handler is known to run tasks, rather than to take raw payloads."""
+        return ATTRIBUTE in getattr(handler, "__dict__", {})
+
+    def is_app_queue(self, queue: str) -> bool:
+        """Return whether the payloads in the worker's queue are an app's calls, even if a wrapper hides that app."""
+        return bool(self.apps) or any(app._sends_calls_to(queue) for app in list(all_apps))
 
     def must_finish(self, rerun_interrupted: bool) -> Callable[[HeldJob], bool] | None:
         """Return a test for the jobs that a shutdown waits for, or ``None`` if it waits for none."""

@@ -180,6 +180,12 @@ ADVICE = {
     "emq.tasks.call_dropped": "In a `def` task, annotate the job as `emq.SyncJob`.",
     "emq.tasks.calls_refused": "Read each handle's `refused`, correct the cause, and enqueue those calls again.",
     "emq.tasks.connection_discarded": "Nothing, unless it repeats. Then check the database.",
+    "emq.tasks.name_repeated": "Give each task its own `name`, or add `functools.wraps` to their decorator.",
+    "emq.server.certificate_ignored": "Set both `ssl_certfile` and `ssl_keyfile`, or remove the option.",
+    "emq.work.batch_doubtful": "Use `--batch` only with a handler that takes a list of jobs.",
+    "emq.worker.hooks_left": (
+        "Run the queue's app, or [delete the hooks](../emq/operating.md#pending-hooks-that-never-leave) if it has none."
+    ),
     "emq.tasks.delay_in_ms": "Pass a `timedelta`.",
     "emq.tasks.enqueue_dropped": "Correct the call, and enqueue the missing job.",
     "emq.tasks.error": (

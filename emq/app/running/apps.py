@@ -110,7 +110,6 @@ def _describe(tasks: Sequence[AppTask[..., ..., Any]]) -> Workload:
         APP_RANKS,
         lifespan,
         finishing,
-        has_hooks=any(task.options.on_dead is not None for task in tasks),
         other_queues=lambda: {name for app in apps for name in (*app._queues, *app._chosen_queues)},
     )
 

@@ -148,6 +148,7 @@ def stats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
             ),
         ],
         "workers": alive_count,
+        "pending_hooks": sum(facts.pending_hooks for facts in status.facts),
         "problems": [problem.to_json() for problem in status.problems],
     }
     if as_json:

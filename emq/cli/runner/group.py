@@ -38,6 +38,7 @@ class WorkerGroup:
         self._make_worker = make_worker
         self._workers: dict[str, Worker] = {}
         self._busy_queues: set[str] = set()
+        self._has_progressed = True
         self.is_stopping: bool = False
 
     async def run(self, *, until_empty: bool) -> None:
@@ -45,12 +46,10 @@ class WorkerGroup:
         if not until_empty or len(self._queues) == 1:
             await self._for_each_queue(lambda queue: self._run_worker(queue, until_empty=until_empty))
             return
-        # A job can add work to a queue that has been drained, so repeat until a pass claims no jobs.
-        while True:
-            claimed_before = self._total_claimed()
+        # A job, a flow's signal or a hook can add work to a drained queue, so repeat until a pass does nothing.
+        while self._has_progressed:
+            self._has_progressed = False
             await self._for_each_queue(self._drain)
-            if self._total_claimed() == claimed_before:
-                return
 
     @property
     def has_running_jobs(self) -> bool:
@@ -84,9 +83,6 @@ class WorkerGroup:
                 metrics += await of_queue(queue)
         return metrics
 
-    def _total_claimed(self) -> int:
-        return sum(counts["claimed"] for counts in self.totals.values())
-
     async def _for_each_queue(self, work: Callable[[Queue], Coroutine[Any, Any, None]]) -> None:
         tasks = [start_task(work(queue)) for queue in self._queues]
         done, running = await asyncio.wait(tasks, return_when=asyncio.FIRST_EXCEPTION)
@@ -115,6 +111,7 @@ class WorkerGroup:
             await worker.run(until_empty=until_empty)
         finally:
             self._busy_queues.discard(queue.name)
+            self._has_progressed |= worker._has_progressed
             self.totals[queue.name].update({name: getattr(worker.stats, name) for name in COUNTED_STATS})
 
 

@@ -39,6 +39,11 @@ class FlowDelivery:
         self._wakeup = asyncio.Event()
         self._lock = asyncio.Lock()
 
+    @property
+    def has_delivered(self) -> bool:
+        """Whether any queue has accepted a signal."""
+        return bool(self._results.reached or self._cancellations.reached)
+
     async def run(self) -> None:
         """Deliver at startup and after each :meth:`wake`, until cancelled."""
         async with contextlib.aclosing(self._results), contextlib.aclosing(self._cancellations):
@@ -54,7 +59,7 @@ class FlowDelivery:
                 await self._wakeup.wait()
 
     def wake(self) -> None:
-        """Ask :meth:`run` to deliver the listes now, without waiting for the delivery."""
+        """Ask :meth:`run` to deliver the lists now, without waiting for the delivery."""
         self._wakeup.set()
 
     async def deliver(self) -> bool:

@@ -11,8 +11,8 @@ _EARLY = Path(__file__).with_name("80f80da.txt").read_text("utf-8").splitlines()
 # The releases whose tests fail, the reason, and a part of each test's id.
 CONFLICTS = [
     (
-        ["d5ff041"],
-        "A test lists the Lua scripts, and there is a new one for the hooks of dead jobs.",
+        ["d5ff041", "74df03b"],
+        "A test lists the Lua scripts, and there are new ones for the hooks of dead jobs.",
         ["test_every_script_has_a_calling_method"],
     ),
     (

@@ -224,6 +224,12 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("repeat_fire", "Repeats.run", 1, lambda jobs, _: jobs.repeats.run("report")),
     ("tick", "tick.read_needs", [], lambda jobs, _: tick.read_needs(jobs, waits=True, copies=True)),
     ("take_deaths", "deaths.take_deaths", [], lambda jobs, _: deaths.take_deaths(jobs)),
+    (
+        "enqueue_hook",
+        "deaths.send_batch",
+        1,
+        lambda jobs, _: deaths.send_batch(jobs.conn, [deaths.Hook(jobs.name, ID, b"", "")]),
+    ),
     ("lane_reassign", "Lanes.reassign", 1, lambda jobs, _: jobs.lanes.reassign(ID, GROUP)),
     ("drain", "Lanes.drain", [0, 0], lambda jobs, _: jobs.lanes.drain(GROUP)),
     ("lane_reap", "Lanes.reap_group", [0, 0], lambda jobs, _: jobs.lanes.reap_group(GROUP)),

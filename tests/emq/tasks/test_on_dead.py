@@ -7,15 +7,18 @@ import shutil
 import signal
 from dataclasses import dataclass
 from decimal import Decimal
+from itertools import permutations
 
 import pytest
 
 import emq
+from emq.cli.runner.group import WorkerGroup
 from emq.keys import Keyspace
 from emq.monitoring.display import format_call
 from emq.queue import deaths
 from emq.queue.dead_letter_log import task_name
 from emq.testing import run_until_empty
+from tests.emq.conformance.steps import die
 from tests.emq.control.work_command import work_command
 from tests.emq.tasks import hook_tasks
 from tests.support.proxy import FaultProxy
@@ -96,6 +99,65 @@ def test_the_test_helper_runs_the_hooks_of_a_flow_and_of_a_second_death(emq_work
     shop.export.queue.dead_letters.requeue(child.id)
     emq_worker(shop.app)
     assert shop.deaths[2:] == [(LINES, "raise")]
+
+
+@pytest.mark.parametrize("queues", [*permutations(["alerts", "exports", "pages", "rows"])][::4], ids="/".join)
+@pytest.mark.parametrize("runner", ["emq_worker", "emq work"])
+async def test_until_empty_follows_a_death_through_queues_that_claim_nothing(
+    emq_worker, emq_conn, queues, runner
+):
+    app, ran = emq.App(), []
+    hook = app.task(name="alert", queue=queues[0])(lambda: ran.append("alert"))
+    export = app.task(name="export", queue=queues[1], on_dead=hook)(lambda: None)
+    page = app.task(name="page", queue=queues[2])(lambda: None)
+    row = app.task(name="row", queue=queues[3], attempts=1)(lambda: 1 / 0)
+    await export.prepare().after(page.prepare().after(row.prepare())).aenqueue()
+
+    if runner == "emq_worker":
+        await asyncio.to_thread(emq_worker, app)
+    else:
+        group = WorkerGroup(
+            [*map(emq_conn.queue, app.queue_names)], lambda each: emq.Worker(each, emq.tasks(app))
+        )
+        await group.run(until_empty=True)
+
+    assert ran == ["alert"]
+
+
+@pytest.mark.parametrize("is_chosen", [False, True], ids=["own queue", "chosen queue"])
+async def test_a_wrapper_that_hides_the_app_delivers_hooks_before_it_has_run_a_job(
+    make_shop, jobs, is_chosen
+):
+    shop, queue = make_shop(), jobs.conn.queue(f"{jobs.name}.urgent") if is_chosen else jobs
+    await shop.export.using(queue=queue.name).aenqueue(LINES)
+    await die(queue)
+
+    async def wrapper(job):
+        return await emq.tasks(shop.app)(job)
+
+    for each in (queue, jobs):
+        await run_until_empty(each, wrapper)
+
+    assert shop.deaths == [(LINES, "raise")]
+
+
+async def test_an_app_s_worker_delivers_the_hooks_of_a_queue_that_another_process_chose(make_shop, jobs):
+    shop, urgent = make_shop(), jobs.conn.queue(f"{jobs.name}.urgent")
+    await urgent.enqueue(*shop.export.job(LINES))
+
+    for each in (urgent, jobs):
+        await run_until_empty(each, emq.tasks(shop.app))
+
+    assert shop.deaths == [(LINES, "raise")]
+
+
+async def test_the_producer_s_code_chooses_the_hook(make_shop, jobs):
+    shop = make_shop()
+    stub = emq.task(name="export")(lambda lines: None)
+    await stub.enqueue(jobs, [])
+
+    assert (await run_until_empty(jobs, emq.tasks(shop.app))).dead == 1
+    assert shop.deaths == []
 
 
 def test_a_hook_that_dies_is_a_dead_letter_and_may_have_a_hook_of_its_own(emq_worker):

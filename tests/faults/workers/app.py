@@ -129,4 +129,5 @@ async def _perform(job: emq.HeldJob, kind: Kind, seconds: float) -> None:
 handler = Handler()
 
 if os.environ.get(HOOKS_VARIABLE):
+    app = hooks.app_of(os.environ[HOOKS_VARIABLE].split())
     hooks.crash_while_enqueueing(CRASH_CODE)

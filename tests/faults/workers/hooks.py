@@ -8,6 +8,7 @@ from collections import Counter
 from typing import Any
 
 import emq
+from emq.queue import deaths
 from emq.worker.claiming import isolation
 from tests.faults.workers.journal import is_first_time
 
@@ -29,6 +30,14 @@ def payload(queue: str, body: str) -> str:
     )
 
 
+def app_of(queues: list[str]) -> emq.App:
+    """Return an app with a task in each queue. Without one in its process, a raw handler's worker delivers no hook."""
+    app = emq.App()
+    for queue in queues:
+        app.task(name=queue, queue=queue)(lambda: None)
+    return app
+
+
 def unwrap(job_payload: bytes) -> bytes:
     """Return the body of a marked call. Return any other payload unchanged."""
     is_marked = job_payload.startswith(_PREFIX)
@@ -37,8 +46,6 @@ def unwrap(job_payload: bytes) -> bytes:
 
 def crash_while_enqueueing(exit_code: int) -> None:
     """Make the fleet's processes crash once before they enqueue a hook, and once before they delete its record."""
-    from emq.queue import deaths  # the previous release does not have this module
-
     send_batch = deaths.send_batch
 
     def crash_once(moment: str) -> None:

@@ -146,7 +146,7 @@ def _services(plan: Round, queues: list[str], url: str, journal_path: Path, *, s
     arguments += ["--liveness", "0"] * soak
     supervisor = ["--processes", "2", *["--max-jobs", "200"] * soak]
     environment = {journal.VARIABLE: str(journal_path), LEASE_VARIABLE: str(plan.lease_s)}
-    environment[HOOKS_VARIABLE] = "" if plan.healthy else "1"
+    environment[HOOKS_VARIABLE] = "" if plan.healthy else " ".join(queues)
     return [
         Service(
             arguments + more,
