@@ -1,11 +1,18 @@
-"""Advice on how to fix the error replies that are caused by a server's version, hosting plan or configuration.
+"""Advice on how to fix the errors that are caused by a URL, or by a server's version, hosting plan or configuration.
 
-Most of these replies have only the code ``ERR``, so they are recognized by the words that servers use.
+Most error replies have only the code ``ERR``, so they are recognized by the words that servers use.
 """
 
 from __future__ import annotations
 
 import re
+
+from .urls import Endpoint, Kind
+
+DOWN_ADVICE = "Check that it is running and that the address is correct"
+SENTINEL_ADVICE = (
+    "Check that name, the sentinels' addresses, whether they use TLS, and the option sentinel_password"
+)
 
 _SCRIPT_LIMITS = {
     r"unknown (redis |valkey )?command called from|unknown command .(smismember|zmscore)": (
@@ -22,19 +29,26 @@ _SCRIPT_LIMITS = {
     ),
 }
 
+# The first match applies. The codes come first, because the text after a code may contain any word: the NOAUTH reply
+# to HELLO, for example, contains "select".
 _HANDSHAKE_REFUSALS = {
-    r"^NOPROTO|(unknown|unsupported) command .?hello": (
-        "This server does not speak RESP3, so add the URL option protocol=2. emq loses no feature by that"
+    r"^NOAUTH": (
+        "Put the password in the URL, as in redis://:PASSWORD@host. "
+        "If it is there, the server may lack RESP3: add the option protocol=2"
     ),
-    r"DB index|0th database|\bselect\b": (
-        "The server does not offer the database that the URL selects with db= or with its path. "
-        "Choose a lower number that no cache uses. If there is only database 0, remove the number, and keep any "
-        "cache on another server, because clearing a cache in the queue's database deletes every job"
-    ),
-    r"^NOAUTH": "Put the password in the URL. If it is there, the server may lack RESP3: add the option protocol=2",
     r"^WRONGPASS": (
         "Check the user name and the password. If the password is a token that expires, "
         "the URL option credential_provider must name a provider that returns a current one"
+    ),
+    r"^NOPERM": "Check the user name, or add the command or the key to that account's ACL",
+    r"^NOPROTO|^ERR (unknown|unsupported) command .?hello": (
+        "This server does not speak RESP3, so add the URL option protocol=2. emq loses no feature by that"
+    ),
+    r"^ERR AUTH .*without any password": "The server has no password, so remove it from the URL",
+    r"^ERR .*(DB index|0th database|\bselect\b)": (
+        "The server does not offer the database that the URL selects with db= or with its path. "
+        "Choose a lower number that no cache uses. If there is only database 0, remove the number, and keep any "
+        "cache on another server, because clearing a cache in the queue's database deletes every job"
     ),
 }
 
@@ -42,6 +56,31 @@ _HANDSHAKE_REFUSALS = {
 def script_advice(reply: str) -> str | None:
     """If an error reply means that the server cannot run emq's scripts, return advice on how to fix that."""
     return _look_up(_SCRIPT_LIMITS, reply)
+
+
+def silence_advice(endpoint: Endpoint) -> str:
+    """Return advice for a server that does not answer. One that expects the other protocol may wait in silence."""
+    if endpoint.kind is Kind.UNIX:
+        return DOWN_ADVICE
+    cure = "does not serve TLS, use a redis://" if endpoint.tls else "requires TLS, use a rediss://"
+    return (
+        f"If that port {cure} URL. Otherwise check the address, and that the server is running and reachable"
+    )
+
+
+def hangup_advice(endpoint: Endpoint) -> str:
+    """Return advice for a server that closes a connection without a reply.
+
+    With TLS, a server cannot say that it has too many clients, because it refuses the client before the TLS handshake.
+    """
+    advice = "It closed the connection, so it may have reached its limit of clients"
+    if endpoint.tls:
+        return f"{advice}, or may require a client certificate in the URL option ssl_certfile"
+    return (
+        advice
+        if endpoint.kind is Kind.UNIX
+        else f"{advice}, or may require TLS, which a rediss:// URL selects"
+    )
 
 
 def handshake_advice(reply: str) -> str | None:

@@ -190,8 +190,11 @@ def _failure(path: str, error: BaseException) -> Unreachable:
     frames = traceback.extract_tb(error.__traceback__)
     own_file = getattr(sys.modules.get(path.partition(":")[0]), "__file__", None)
     frame = next((frame for frame in reversed(frames) if frame.filename == own_file), frames[-1])
+    # gevent can start a subprocess only from the main thread, and some cloud SDKs start one when they are imported.
+    is_late_import = "gevent" in sys.modules and not _is_imported(path)
+    advice = " Under gevent, import its module when the program starts." if is_late_import else ""
     return Unreachable(
         f"the credential provider {path} raised {type(error).__name__} at {frame.filename}, line {frame.lineno}. "
         "The message is left out because it may contain a token; import the provider and call get_credentials() "
-        "to see it. Nothing was sent."
+        f"to see it.{advice} Nothing was sent."
     )

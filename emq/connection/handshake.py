@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable, Sequence
 
 from ..errors import HandshakeRefused, VersionMismatch
 from ..keys import PROTOCOL_VERSION, VERSION_KEY
+from .advice import handshake_advice, with_advice
 from .resp import Reply, ServerError, pack
 
 _GET_VERSION = pack(("GET", VERSION_KEY))
@@ -31,9 +32,9 @@ async def check_version(send: Callable[[Sequence[bytes]], Awaitable[list[Reply]]
         stored_version = set_reply if isinstance(set_reply, ServerError) else stored_version
     if isinstance(stored_version, ServerError):
         if stored_version.code not in ("MOVED", "ASK"):
-            raise HandshakeRefused(
-                stored_version.code, f"{stored_version.message} (reading {VERSION_KEY} at {address})"
-            )
+            advice = handshake_advice(f"{stored_version.code} {stored_version.message}")
+            message = f"{stored_version.message} (reading {VERSION_KEY} at {address})"
+            raise HandshakeRefused(stored_version.code, with_advice(message, advice))
     elif stored_version != PROTOCOL_VERSION.encode():
         is_text = isinstance(stored_version, bytes)
         found = stored_version.decode(errors="replace") if is_text else repr(stored_version)

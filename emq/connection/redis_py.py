@@ -6,9 +6,13 @@ import inspect
 from functools import cache
 from typing import Any
 
+from redis import VERSION
 from redis.asyncio.connection import AbstractConnection, DefaultParser
 from redis.asyncio.retry import Retry
 from redis.backoff import NoBackoff
+
+IGNORES_LONE_CERTIFICATE: bool = VERSION[:2] < (7, 2)
+"""Whether redis-py ignores ``ssl_certfile`` without ``ssl_keyfile``. If so, that file need not hold a key."""
 
 
 class Parser(DefaultParser):  # type: ignore[misc,valid-type]  # redis-py chooses the class on import

@@ -22,7 +22,7 @@ from redis.asyncio.sentinel import MasterNotFoundError, Sentinel, SentinelConnec
 from redis.backoff import NoBackoff
 
 from ..errors import HandshakeRefused, NotSent, Unreachable
-from .advice import handshake_advice, with_advice
+from .advice import DOWN_ADVICE, SENTINEL_ADVICE, handshake_advice, hangup_advice, silence_advice, with_advice
 from .credentials import fetch_credentials
 from .handshake import check_version
 from .redis_py import Parser, connection_options
@@ -30,7 +30,7 @@ from .resp import Reply
 from .stream import Stream
 from .tls import Verifier, tls_advice
 from .urls import Endpoint, Kind
-from .wire import ConnectionBroken, Wire
+from .wire import ConnectionBroken, NoReply, Wire
 
 KEPT_IDLE = 2
 SURPLUS_IDLE_S = 5.0
@@ -62,6 +62,7 @@ class Server:
         self._verifier.install(pool)
         self._pool = pool
         self._timeout_s = endpoint.socket_timeout_s
+        self._endpoint = endpoint
         self._credential_provider = endpoint.credential_provider
         # A connection maps to None while it is being opened.
         self._connections: dict[AbstractConnection, Wire | None] = {}
@@ -211,17 +212,7 @@ class Server:
             reason = "no reachable sentinel knows a master of that name" + (
                 f" ({tls_error})" if tls_error else ""
             )
-        advice = "Check that it is running and that the address is correct"
-        # A reset may mean that the server has reached its limit of clients. With TLS, it cannot say so, because it
-        # refuses the client before the TLS handshake, so it just closes the connection.
-        if _was_reset(error):
-            advice = "It closed the connection, so it may have reached its limit of clients, or may require "
-            if isinstance(connection, SSLConnection):
-                advice += "a client certificate in the URL option ssl_certfile"
-            else:
-                advice += "TLS, which a rediss:// URL selects"
-        elif tls_error:
-            advice = tls_advice(tls_error)
+        advice = tls_advice(tls_error) if tls_error and not _was_reset(error) else self._advice_for(error)
         return Unreachable(
             f"cannot connect to the queue server at {self.address}: {reason}. {advice}. Nothing was sent."
         )
@@ -233,8 +224,22 @@ class Server:
             )
         except ConnectionBroken as error:
             raise Unreachable(
-                f"{self.address} accepted a connection and dropped it: {error}. Nothing was sent."
+                f"{self.address} accepted a connection and dropped it: {error}. "
+                f"{self._advice_for(error)}. Nothing was sent."
             ) from error
+
+    def _advice_for(self, error: BaseException) -> str:
+        """Return advice for a connection that failed without a reply from the server."""
+        if isinstance(error, MasterNotFoundError):
+            return SENTINEL_ADVICE
+        causes = [*_causes(error)]
+        if any(isinstance(cause, redis_errors.TimeoutError | NoReply) for cause in causes):
+            return silence_advice(self._endpoint)
+        # If redis-py's error has no cause, the socket did not fail: the server closed it in an orderly way.
+        was_closed = len(causes) == 1 and type(error) is redis_errors.ConnectionError
+        if was_closed or _was_reset(error) or isinstance(error, ConnectionBroken):
+            return hangup_advice(self._endpoint)
+        return DOWN_ADVICE
 
 
 def _may_be_full(error: Unreachable) -> bool:

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import logging
 import os
 import ssl
 from collections.abc import Awaitable, Callable, Iterator, Mapping
@@ -19,6 +20,7 @@ from redis.asyncio.connection import ConnectionPool, SSLConnection
 
 from ..errors import Unreachable
 from ..support.authorities import needs_certifi
+from .redis_py import IGNORES_LONE_CERTIFICATE
 from .stream import remember_tls_buffers
 from .urls import Endpoint
 
@@ -27,6 +29,8 @@ _FILE_OPTIONS = ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile")
 # These are OpenSSL's X509_V_ERR codes, for which the ssl module has no names.
 _OUTSIDE_VALIDITY_PERIOD = (9, 10)
 _NAME_MISMATCH = (62, 64)
+
+log: logging.Logger = logging.getLogger("emq.connection")
 
 
 class Verifier:
@@ -145,14 +149,29 @@ def _load(
             import certifi
 
             context.load_verify_locations(certifi.where())
-    if ssl_certfile:
-        advice = ". It must hold the client's certificate in PEM format, with the key there or in ssl_keyfile"
-        with _naming_file("ssl_certfile", ssl_certfile, advice):
-            context.load_cert_chain(ssl_certfile, ssl_keyfile or None)
-    elif ssl_keyfile:
-        raise Unreachable("the URL option ssl_keyfile needs the key's certificate in ssl_certfile")
+    if problem := _load_client_certificate(context, ssl_certfile, ssl_keyfile):
+        log.warning(
+            "connecting without a client certificate: %s",
+            problem,
+            extra={"event_key": "emq.server.certificate_ignored"},
+        )
     remember_tls_buffers(context)
     return context
+
+
+def _load_client_certificate(context: ssl.SSLContext, certfile: str, keyfile: str) -> str | None:
+    """Load the certificate and its key, if there are any. Return why half of such a pair is ignored."""
+    if not certfile:
+        return keyfile and "the URL option ssl_keyfile needs the key's certificate in ssl_certfile"
+    advice = ". It must hold the client's certificate in PEM format, with the key there or in ssl_keyfile"
+    try:
+        with _naming_file("ssl_certfile", certfile, advice):
+            context.load_cert_chain(certfile, keyfile or None)
+    except Unreachable as error:
+        if keyfile or not IGNORES_LONE_CERTIFICATE:
+            raise
+        return str(error)
+    return None
 
 
 @contextlib.contextmanager
@@ -172,7 +191,7 @@ def tls_advice(error: ssl.SSLError) -> str:
     """Return advice on how to fix a failed handshake. If a fix weakens security, the advice says how."""
     if not isinstance(error, ssl.SSLCertVerificationError):
         return (
-            "Check that this port serves TLS. "
+            "If this port does not serve TLS, use a redis:// URL. "
             "If the server requires a client certificate, set the URL options ssl_certfile and ssl_keyfile"
         )
     if _is_name_mismatch(error):

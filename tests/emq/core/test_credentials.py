@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import re
+import subprocess
 import sys
 import threading
 import traceback
@@ -253,3 +255,35 @@ async def test_connections_that_open_together_share_one_call(provider):
 async def test_an_expired_token_is_refused_with_advice(server):
     with pytest.raises(HandshakeRefused, match=r"WRONGPASS.*credential_provider"):
         await emq.connect(f"{server.url}&username=app&password=expired")
+
+
+SDK_LIKE_PROVIDER = """
+import subprocess, sys
+from redis import UsernamePasswordCredentialProvider
+
+subprocess.run([sys.executable, "-S", "-c", ""])
+provider = UsernamePasswordCredentialProvider("default", "any")
+"""
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("follows_recipe", [True, False])
+def test_under_gevent_a_provider_that_starts_a_subprocess_works_if_imported_at_startup(
+    valkey_url, queue, tmp_path, follows_recipe
+):
+    pytest.importorskip("gevent")
+    manual = (Path(emq.__file__).parents[1] / "docs/emq/hosting.md").read_text()
+    imports = re.search(r"# letters.py\n(.*?)app = .*credential_provider", manual, re.DOTALL)[1]
+    (tmp_path / "tokens.py").write_text(SDK_LIKE_PROVIDER)
+    program = f"""
+from gevent import monkey; monkey.patch_all()
+{imports if follows_recipe else "import emq"}
+emq.App("{valkey_url}&credential_provider=tokens:provider").task(queue="{queue}")(lambda: None).enqueue()
+"""
+
+    run = subprocess.run(
+        [sys.executable, "-c", program], cwd=tmp_path, capture_output=True, text=True, check=False
+    )
+
+    assert run.returncode == (not follows_recipe), run.stderr
+    assert follows_recipe or "Under gevent, import its module" in run.stderr

@@ -22,14 +22,15 @@ pytestmark = pytest.mark.slow
 NO_DATABASE = r"remove the number.*cache.*deletes every job"
 
 
+@pytest.mark.parametrize("kind", REAL_KINDS)
 @pytest.mark.parametrize("protocol", [2, 3])
 @pytest.mark.parametrize(
     "options",
     [("--databases", "2"), ("--cluster-enabled", "yes"), without("SELECT")],
     ids=["two databases", "cluster node", "no SELECT"],
 )
-async def test_a_missing_database_is_refused_and_never_replaced_by_database_0(options, protocol):
-    with limited_server(*options) as server:
+async def test_a_missing_database_is_refused_and_never_replaced_by_database_0(options, protocol, kind):
+    with limited_server(*options, kind=kind) as server:
         with pytest.raises(HandshakeRefused, match=NO_DATABASE):
             await emq.connect(f"{server.url}&db=9&protocol={protocol}")
 
@@ -50,8 +51,16 @@ async def test_a_server_without_resp3_gets_advice_that_works_and_hides_the_passw
             assert await conn.queue("mail").enqueue(emq.mint("JOB"), b"") is emq.ENQUEUED
 
 
-def test_redis_enterprise_s_refusal_of_resp3_gets_the_same_advice():
-    assert "protocol=2" in handshake_advice("NOPROTO sorry this protocol version is not supported")
+def test_a_refusal_of_the_protocol_s_version_gets_the_same_advice(own_real_server):
+    """Redis Enterprise answers HELLO 3 with the code that other servers use for a version that does not exist."""
+    assert "protocol=2" in handshake_advice(own_real_server.command("HELLO", 4).decode()[1:])
+
+
+@pytest.mark.parametrize("kind", REAL_KINDS)
+async def test_a_command_that_scripts_lack_gets_advice_to_upgrade(kind):
+    with limited_server(*LIKE_REDIS_6_0, kind=kind) as server:
+        async with emq.connect(server.url) as conn:
+            assert "needs Redis 7.0" in await find_limitation(conn, "q")
 
 
 async def test_a_worker_on_redis_6_0_runs_plain_jobs_and_names_the_version_twice(caplog):
@@ -72,8 +81,9 @@ async def test_a_worker_on_redis_6_0_runs_plain_jobs_and_names_the_version_twice
     assert all("needs Redis 7.0" in record.getMessage() for record in (at_start, at_error))
 
 
-async def test_a_server_that_forbids_time_in_scripts_is_named_at_start_and_at_the_error():
-    with limited_server(*FORBIDDING_TIME) as server:
+@pytest.mark.parametrize("kind", REAL_KINDS)
+async def test_a_server_that_forbids_time_in_scripts_is_named_at_start_and_at_the_error(kind):
+    with limited_server(*FORBIDDING_TIME, kind=kind) as server:
         async with emq.connect(server.url) as conn:
             assert "support TIME in scripts. emq cannot work" in await find_limitation(conn, "q")
             with pytest.raises(emq.ServerRefused, match="forbids TIME in scripts"):

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from redis.asyncio import SSLConnection
 
 import emq
 from emq.errors import Unreachable
@@ -133,8 +134,29 @@ async def test_an_unusable_file_is_named_in_the_error(tls):
     certificate, key = tls.certificate.with_suffix(".crt"), tls.certificate.with_suffix(".key")
 
     await assert_refused(tls.url(ssl_ca_certs=key), r"ssl_ca_certs file .*server\.key")
-    await assert_refused(tls.url(ssl_certfile=certificate), r"ssl_certfile file .*server\.crt.*ssl_keyfile")
-    await assert_refused(tls.url(ssl_keyfile=key), "ssl_keyfile needs .*ssl_certfile")
+    await assert_refused(
+        tls.url(ssl_certfile=key, ssl_keyfile=certificate), r"ssl_certfile file .*server\.key"
+    )
+
+
+async def test_a_key_without_its_certificate_is_ignored_with_a_warning(tls, caplog):
+    await assert_enqueues(tls.url(ssl_keyfile=tls.certificate.with_suffix(".key")))
+
+    (warning,) = records(caplog, "emq.server.certificate_ignored")
+    assert "ssl_certfile" in warning.getMessage()
+
+
+async def test_a_certificate_without_its_key_is_ignored_only_if_redis_py_ignores_it(tls, caplog):
+    certificate = tls.certificate.with_suffix(".crt")
+    try:
+        SSLConnection(ssl_certfile=certificate).ssl_context.get()
+    except ssl.SSLError:
+        await assert_refused(
+            tls.url(ssl_certfile=certificate), r"ssl_certfile file .*server\.crt.*ssl_keyfile"
+        )
+    else:
+        await assert_enqueues(tls.url(ssl_certfile=certificate))
+        assert records(caplog, "emq.server.certificate_ignored")
 
 
 def test_a_blocking_producer_verifies_the_host(tls, queue):

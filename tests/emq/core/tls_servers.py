@@ -55,6 +55,7 @@ class Deployment:
     certificate: Path
     primary: ServerProcess
     port: int
+    sentinel: ServerProcess
 
     def url(self, host: str = "localhost", **options: object) -> str:
         """Return a URL that trusts the authority. An option of ``None`` is left out."""
@@ -94,7 +95,7 @@ def deployed(topology: str, folder: Path) -> Iterator[Deployment]:
             sentinel.start().command("SENTINEL", "MONITOR", "main", "127.0.0.1", port, 1)
             sentinel.command("SENTINEL", "SET", "main", "down-after-milliseconds", 3_600_000)
             port = other_port
-        yield Deployment(topology, authority, certificate, primary, port)
+        yield Deployment(topology, authority, certificate, primary, port, sentinel)
     finally:
         kill_servers(sentinel, primary)
 
