@@ -7,6 +7,7 @@ import functools
 import logging
 import os
 import signal
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Annotated
 
 import typer
@@ -15,7 +16,7 @@ from ..backoff import until_reached
 from ..connection.connector import open_connector
 from ..connection.urls import parse_url
 from ..keys import Keyspace
-from .shell import DEFAULT_URL, Json, Url, parse_host_and_port, print_result, start_logging
+from .shell import DEFAULT_URL, Json, Url, parse_host_and_port, print_result, start_logging, warn_of_unknown
 
 if TYPE_CHECKING:
     from ..console.site import Site
@@ -48,7 +49,7 @@ def console(
     for name in queues or ():
         Keyspace(name)  # reject an invalid name before listening
     start_logging(logging.WARNING, "emq: %(message)s")
-    asyncio.run(serve(Site(None, queues or []), url, listen, read_token(), as_json))
+    asyncio.run(serve(Site(None, queues or []), url, listen, read_token(), as_json, queues or ()))
 
 
 def read_token() -> str:
@@ -63,8 +64,14 @@ def read_token() -> str:
     return token
 
 
-async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) -> None:
-    """Serve ``site`` until Ctrl-C or SIGTERM. Its queues appear once the server at ``url`` is reachable."""
+async def serve(
+    site: Site, url: str, listen: str, token: str, as_json: bool, named: Sequence[str] = ()
+) -> None:
+    """Serve ``site`` until Ctrl-C or SIGTERM. Its queues appear once the server at ``url`` is reachable.
+
+    Args:
+        named: the queues that the user has named. One that the server does not know gets a warning.
+    """
     from ..console.server import serving
 
     host, port = parse_host_and_port(listen, "--listen")
@@ -89,5 +96,6 @@ async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) ->
         await asyncio.wait((connect_task, stop_task), return_when=asyncio.FIRST_COMPLETED)
         if connect_task.done():
             async with connect_task.result() as site.known.conn:  # raises if the password is wrong
+                await warn_of_unknown(site.known.conn, named)
                 await stop_task
         connect_task.cancel()

@@ -35,11 +35,13 @@ from .shell import (
     confirm,
     echo,
     extract_job_id,
+    is_given,
     on,
     parse_lane,
     print_result,
     program,
     show_progress,
+    warn_of_empty_lane,
 )
 
 Lane = Annotated[
@@ -100,7 +102,7 @@ def requeue(
         await _report_dead_children(conn, queue, parents)
         return failures
 
-    _raise_if_failed(on(url, requeue_listed if ids else requeue_all))
+    _raise_if_failed(on(url, requeue_listed if ids else requeue_all, queue))
 
 
 def remove(
@@ -131,7 +133,9 @@ def remove(
     if not any(map(is_valid, ids)):
         echo("emq: to select jobs by their task, use --task NAME", err=True)
     confirm(f"Permanently delete {format_count(len(ids), 'job')} from {queue}?", yes)
-    _raise_if_failed(on(url, lambda conn: _apply_to_jobs(ids, Admin(conn, queue).remove, "removed", as_json)))
+    _raise_if_failed(
+        on(url, lambda conn: _apply_to_jobs(ids, Admin(conn, queue).remove, "removed", as_json), queue)
+    )
 
 
 def _remove_task(queue: str, task: str, delayed: bool, url: str, yes: bool, as_json: bool) -> None:
@@ -178,7 +182,7 @@ def _count_task(queue: str, task: str, url: str) -> tuple[task_jobs.TaskJobs, li
         jobs = await task_jobs.find(conn.queue(queue), task)
         return jobs, await removal_caveats(conn.queue(queue), jobs)
 
-    jobs, caveats = on(url, find)
+    jobs, caveats = on(url, find, queue)
     if not jobs.removable(delayed=True) and not jobs.running:
         hint = f"; the nearest tasks that do: {', '.join(map(text, jobs.similar))}" if jobs.similar else ""
         raise Gone(f"the task {text(task)} has no waiting, scheduled or running job in {queue}{hint}")
@@ -197,7 +201,7 @@ def cancel(
     ids = [extract_job_id(id) for id in ids]
     confirm(f"Cancel {format_count(len(ids), 'job')} in {queue}?", yes)
     _raise_if_failed(
-        on(url, lambda conn: _apply_to_jobs(ids, conn.queue(queue).cancel, "cancelled", as_json))
+        on(url, lambda conn: _apply_to_jobs(ids, conn.queue(queue).cancel, "cancelled", as_json), queue)
     )
 
 
@@ -208,7 +212,7 @@ def cancel_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
         is_declared = await conn.command("EXISTS", Keyspace(queue).declared + name)
         return await conn.queue(queue).repeats.cancel(name), bool(is_declared)
 
-    existed, is_declared = on(url, cancel_and_look)
+    existed, is_declared = on(url, cancel_and_look, queue)
     target = _target_fields(queue)
     if not existed:
         if as_json:
@@ -230,7 +234,7 @@ def run_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
 
     target = {**_target_fields(queue), "name": name}
     try:
-        id, message = on(url, run)
+        id, message = on(url, run, queue)
     except Gone as error:
         outcome, message = "gone", f"{error}; `{program()} repeats {queue}` lists them"
     else:
@@ -269,24 +273,30 @@ def purge(
                 return await Search(conn.queue(queue)).purge(selection, progress)
             return await DeadLetters(conn, queue).purge(before=cutoff, progress=progress)
 
-    _report_deleted(on(url, purge_dead_letters), "dead letter", as_json, queue)
+    _report_deleted(on(url, purge_dead_letters, queue), "dead letter", as_json, queue)
 
 
-def pause(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = "", as_json: Json = False) -> None:
+def pause(
+    context: typer.Context, queue: Queue, url: Url = DEFAULT_URL, lane: Lane = "", as_json: Json = False
+) -> None:
     """Pause a queue or a lane. Active jobs continue."""
+    warn_of_empty_lane(context)
     if lane:
-        on(url, lambda conn: Lanes(conn, queue).pause(lane))
+        on(url, lambda conn: Lanes(conn, queue).pause(lane), queue)
     else:
-        on(url, lambda conn: Admin(conn, queue).pause())
+        on(url, lambda conn: Admin(conn, queue).pause(), queue)
     print_result(as_json, f"Paused {_target_name(queue, lane)}.", _target_fields(queue, lane), "paused")
 
 
-def resume(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = "", as_json: Json = False) -> None:
+def resume(
+    context: typer.Context, queue: Queue, url: Url = DEFAULT_URL, lane: Lane = "", as_json: Json = False
+) -> None:
     """Resume a paused queue or lane."""
+    warn_of_empty_lane(context)
     if lane:
-        on(url, lambda conn: Lanes(conn, queue).resume(lane))
+        on(url, lambda conn: Lanes(conn, queue).resume(lane), queue)
     else:
-        on(url, lambda conn: Admin(conn, queue).resume())
+        on(url, lambda conn: Admin(conn, queue).resume(), queue)
     print_result(as_json, f"Resumed {_target_name(queue, lane)}.", _target_fields(queue, lane), "served")
 
 
@@ -315,13 +325,14 @@ def limit(
         await (lanes.limit(lane, at_most, ordered=ordered) if at_most else lanes.unlimit(lane))
         await _warn_if_declared(conn, queue, lane, "limit")
 
-    on(url, set_limit)
+    on(url, set_limit, queue)
     message = f"Concurrency limit of {lane_name(lane)}: {at_most or 'none'}{', ordered' if ordered else ''}."
     outcome = "limited" if at_most else "unlimited"
     print_result(as_json, message, _target_fields(queue, lane), outcome, limit=at_most or None)
 
 
 def rate(
+    context: typer.Context,
     queue: Queue,
     jobs: Annotated[
         int, typer.Argument(min=0, help="Maximum jobs per period; 0 removes the limit.", show_default=False)
@@ -333,15 +344,16 @@ def rate(
 ) -> None:
     """Set the rate limit of a queue or a lane."""
     per_ms = 1_000 * _parse_duration_s(per, "--per")
+    warn_of_empty_lane(context)
 
     async def set_lane_rate(conn: Connector) -> None:
         await Lanes(conn, queue).rate(lane, jobs, per_ms=per_ms)
         await _warn_if_declared(conn, queue, lane, "rate")
 
     if lane:
-        on(url, set_lane_rate)
+        on(url, set_lane_rate, queue)
     else:
-        on(url, lambda conn: Admin(conn, queue).rate(jobs, per_ms=per_ms))
+        on(url, lambda conn: Admin(conn, queue).rate(jobs, per_ms=per_ms), queue)
     limit_text, outcome = (f"{format_count(jobs, 'job')} per {per}", "rated") if jobs else ("none", "unrated")
     message = f"Rate limit of {_target_name(queue, lane)}: {limit_text}."
     new_rate = {"jobs": jobs, "per_ms": per_ms} if jobs else None
@@ -361,12 +373,13 @@ async def _warn_if_declared(conn: Connector, queue: str, lane: str, setting: str
 
 def recount(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     """Recount each lane's active jobs and put stuck lanes back in rotation."""
-    repair_count = on(url, lambda conn: Lanes(conn, queue).recount())
+    repair_count = on(url, lambda conn: Lanes(conn, queue).recount(), queue)
     message = f"Repaired {format_count(repair_count, 'lane problem')} in {queue}."
     print_result(as_json, message, _target_fields(queue), "recounted", righted=repair_count)
 
 
 def drain(
+    context: typer.Context,
     queue: Queue,
     url: Url = DEFAULT_URL,
     scheduled: Annotated[bool, typer.Option("--scheduled", help="Also delete scheduled jobs.")] = False,
@@ -378,6 +391,11 @@ def drain(
     as_json: Json = False,
 ) -> None:
     """Delete waiting jobs permanently. Active jobs and dead letters are kept."""
+    if is_given(context, "lane") and not lane:  # an unset shell variable must not select every lane
+        raise typer.BadParameter(
+            "must be a lane like CUS:7, not empty; to drain the whole queue, omit the option",
+            param_hint="--lane",
+        )
     confirm(f"Permanently delete the waiting jobs in {_target_name(queue, lane)}?", yes)
 
     async def delete_waiting(conn: Connector) -> int:
@@ -386,7 +404,7 @@ def drain(
                 return await Lanes(conn, queue).drain(lane, progress=progress)
             return await Admin(conn, queue).drain(scheduled=scheduled, lanes=lanes, progress=progress)
 
-    _report_deleted(on(url, delete_waiting), "job", as_json, queue, lane)
+    _report_deleted(on(url, delete_waiting, queue), "job", as_json, queue, lane)
 
 
 def obliterate(
@@ -405,7 +423,7 @@ def obliterate(
         with show_progress("keys deleted", quiet=as_json) as progress:
             await Admin(conn, queue).obliterate(force=force, progress=progress)
 
-    on(url, delete_queue)
+    on(url, delete_queue, queue)
     print_result(as_json, f"Deleted the queue {queue}.", _target_fields(queue), "gone")
 
 

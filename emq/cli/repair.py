@@ -38,7 +38,7 @@ def repair(
             raise EmqError(f"no such queue: {queue}. `{program()} queues` lists the queues at {conn.address}")
         return orphans, lane_problems
 
-    orphans, lane_problems = on(url, scan)
+    orphans, lane_problems = on(url, scan, queue)
     action = "restored" if apply else "would be restored"
     for orphan in orphans:
         line = f"{orphan.id}  orphaned (was {orphan.old_state or 'unknown'}), {action} as {orphan.new_state}"

@@ -29,6 +29,7 @@ from ..queue.batches import Progress
 from ..queue.search import Selection
 from ..support.escaping import SafeFormatter, printable
 from .log_stream import SharedStreamHandler
+from .unknown_queues import describe_unknown
 
 T = TypeVar("T")
 
@@ -66,6 +67,17 @@ def parse_lane(value: str) -> str:
     raise typer.BadParameter(f"a lane must be NAMESPACE:KEY (like CUS:7) or a group ID, not {value!r:.60}")
 
 
+def is_given(context: typer.Context, name: str) -> bool:
+    """Return whether the command line has this option, even with the value that is its default."""
+    return getattr(context.get_parameter_source(name), "name", "") == "COMMANDLINE"
+
+
+def warn_of_empty_lane(context: typer.Context) -> None:
+    """Warn that ``--lane ""``, as from an unset shell variable, selects the whole queue."""
+    if is_given(context, "lane") and not context.params["lane"]:
+        echo("emq: warning: --lane is empty, so this applies to the whole queue", err=True)
+
+
 def _parse_task(name: str) -> Selection:
     if not name:  # an unset shell variable must not select every task
         raise typer.BadParameter("must be the name of a task, not empty")
@@ -86,11 +98,16 @@ def extract_job_id(text: str) -> str:
 Yes = Annotated[bool, typer.Option("--yes", "-y", help="Skip the confirmation prompt.")]
 
 
-def on(url: str, work: Callable[[Connector], Awaitable[T]]) -> T:
-    """Run ``work`` on a connection to ``url``. The server's address and any warnings go to stderr."""
+def on(url: str, work: Callable[[Connector], Awaitable[T]], *queues: str) -> T:
+    """Run ``work`` on a connection to ``url``. The server's address and any warnings go to stderr.
+
+    Args:
+        queues: the queues that the user has named. One that the server does not know gets a warning.
+    """
 
     async def run() -> T:
         async with await open_connector(url, wire=4, check_eviction=True) as conn:
+            await warn_of_unknown(conn, queues)
             result = await work(conn)
             echo(f"emq: on {parse_url(url).display_url}", err=True)
             return result
@@ -99,10 +116,17 @@ def on(url: str, work: Callable[[Connector], Awaitable[T]]) -> T:
     return asyncio.run(run())
 
 
-def read_from(url: str, work: Callable[[Connector], Awaitable[T]]) -> T:
+def read_from(url: str, work: Callable[[Connector], Awaitable[T]], *queues: str) -> T:
     """Like :func:`on`, but report a slot migration instead of waiting for it to end."""
     with migration_wait(INSPECTION_WAIT_S):
-        return on(url, work)
+        return on(url, work, *queues)
+
+
+async def warn_of_unknown(conn: Connector, queues: Sequence[str]) -> None:
+    """Warn of each queue that the server does not know. A failure of this check never stops a command."""
+    with contextlib.suppress(EmqError):
+        for warning in await describe_unknown(conn, queues):
+            echo(f"emq: warning: {warning}", err=True)
 
 
 def parse_host_and_port(address: str, option: str) -> tuple[str, int]:

@@ -32,7 +32,7 @@ from .runner.liveness import serving_liveness
 from .runner.loading import LoadError
 from .runner.process import run_process
 from .runner.supervisor import Supervisor
-from .shell import DEFAULT_URL, Json, Url, parse_host_and_port, print_json
+from .shell import DEFAULT_URL, Json, Url, is_given, parse_host_and_port, print_json
 
 MAX_PROCESSES = 1_024
 """Each process must lease its own node id, and only this many node ids exist."""
@@ -99,7 +99,11 @@ def work(
     ] = None,
     batch: Annotated[
         int | None,
-        typer.Option(min=1, callback=_reject_overflow, help="Call the handler with a list of up to N jobs."),
+        typer.Option(
+            min=1,
+            callback=_reject_overflow,
+            help="Call the handler with a list of up to N jobs. Not for tasks.",
+        ),
     ] = None,
     prefetch: Annotated[
         int | None,
@@ -264,8 +268,8 @@ def work(
         liveness=parse_host_and_port(liveness, "--liveness") if liveness else None,
         keep_dead_ms=optional_ms(keep_dead, "--keep-dead"),
         beat_ms=round(poll * 1_000),
-        has_url_flag=_is_given(context, "url"),
-        has_grace_flag=_is_given(context, "grace"),
+        has_url_flag=is_given(context, "url"),
+        has_grace_flag=is_given(context, "grace"),
         shows_jobs=log_level is None and os.isatty(2),
     )
     config = replace(config, **(context.obj or {}))  # the settings of `manage.py emq_worker`
@@ -283,10 +287,6 @@ def work(
             print_json({"queue": queue, "lane": None, "outcome": "ended", **outcomes})
     if has_failed:
         raise typer.Exit(1)
-
-
-def _is_given(context: typer.Context, name: str) -> bool:
-    return getattr(context.get_parameter_source(name), "name", "") == "COMMANDLINE"
 
 
 def _supervise(config: Config, processes: int) -> tuple[Totals, bool]:

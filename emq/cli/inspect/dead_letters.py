@@ -66,7 +66,7 @@ def dead(
             _print_groups(queue, groups, number)
         return ids
 
-    ids = read_from(url, read)
+    ids = read_from(url, read, queue)
     if len(ids) > number:
         echo(f"emq: there are more: --after {ids[number - 1]}", err=True)
 

@@ -36,7 +36,7 @@ def workers(queues: Queues = None, url: Url = DEFAULT_URL, as_json: Json = False
     async def read(conn: Connector) -> list[WorkerRow]:
         return await ranked_workers(map(conn.queue, sorted(set(queues or await watched_queues(conn)))))
 
-    found = read_from(url, read)
+    found = read_from(url, read, *queues or ())
     if as_json:
         for worker in found:
             print_json(asdict(worker))
@@ -77,7 +77,7 @@ def tasks(queues: Queues = None, url: Url = DEFAULT_URL, as_json: Json = False) 
         names = queues or [name async for name in conn.queues()]
         return await ranked_tasks(map(conn.queue, sorted(set(names))))
 
-    found = read_from(url, read)
+    found = read_from(url, read, *queues or ())
     if as_json:
         for task in found:
             names = {"queue": task.queue, "task": task_label(task.name)}

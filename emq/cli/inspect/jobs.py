@@ -35,6 +35,7 @@ from ..shell import (
     program,
     read_from,
     show,
+    warn_of_empty_lane,
 )
 from .rows import FIELD_CHARS, REASON_CHARS, Number, print_rows
 
@@ -57,6 +58,7 @@ class BrowsableState(StrEnum):
 
 
 def peek(
+    context: typer.Context,
     queue: Queue,
     url: Url = DEFAULT_URL,
     as_json: Json = False,
@@ -66,6 +68,7 @@ def peek(
     ] = "",
 ) -> None:
     """Show the jobs that would be claimed next, without claiming them."""
+    warn_of_empty_lane(context)
 
     async def read(conn: Connector) -> list[dict[str, object]]:
         keys = Keyspace(queue)
@@ -80,7 +83,7 @@ def peek(
         valid_ids = [id.decode() for id in ids if is_valid(id.decode(errors="replace"))]
         return [_job_summary(row) async for row in Previews(conn.queue(queue)).jobs(dict.fromkeys(valid_ids))]
 
-    jobs = read_from(url, read)
+    jobs = read_from(url, read, queue)
     if as_json:
         for job in jobs:
             print_json(job)
@@ -165,7 +168,7 @@ def browse(
         )
         return list(due_ms_by_id)
 
-    ids = read_from(url, read)
+    ids = read_from(url, read, queue)
     if len(ids) == number:
         echo(f"emq: there may be more: --before {ids[-1]}", err=True)
     elif task and not (ids or before):
@@ -207,7 +210,7 @@ def job(
             details["remembered_ms"] = await conn.command("PTTL", Keyspace(queue).job(id))
         return details, log.total
 
-    details, log_lines = read_from(url, read)
+    details, log_lines = read_from(url, read, queue)
     if as_json:
         print_json(details)
     elif details["state"] != State.ABSENT:

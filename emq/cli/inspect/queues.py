@@ -130,7 +130,7 @@ def stats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
         snapshot = await take_snapshot(conn.queue(queue))
         return snapshot, await Status.read([conn.queue(queue)], {queue: snapshot})
 
-    snapshot, status = read_from(url, read)
+    snapshot, status = read_from(url, read, queue)
     alive_count = sum(worker.alive for worker in status.workers)
     signs = [] if alive_count else [*signs_of_no_worker(snapshot)]
     report = {
@@ -217,7 +217,7 @@ def watch(
                 await asyncio.sleep(every)
 
     try:
-        on(url, follow)
+        on(url, follow, queue)
     except KeyboardInterrupt:
         raise typer.Exit(0) from None
 

@@ -54,7 +54,7 @@ def lanes(
         found = await Admin(conn, queue).browse_lanes(end + 1)
         return found, await tasks_of_lanes(conn.queue(queue), [lane.group for lane in found[offset:end]])
 
-    lane_rows, tasks = read_from(url, read)
+    lane_rows, tasks = read_from(url, read, queue)
     if as_json:
         for lane in lane_rows[offset:end]:
             print_json(asdict(lane))
@@ -95,7 +95,7 @@ def repeats(
     elif run is not None:
         run_repeat(queue, run, url, as_json)
     else:
-        read_from(url, lambda conn: _print_repeats(conn, queue, as_json))
+        read_from(url, lambda conn: _print_repeats(conn, queue, as_json), queue)
 
 
 async def _print_repeats(conn: Connector, queue: str, as_json: bool) -> None:

@@ -230,7 +230,8 @@ async def test_control_characters_in_job_data_are_escaped_in_terminal_output(
         assert any(HOSTILE in str(value) for value in values), "a program reads what was written"
 
 
-async def test_server_address_is_printed_to_stderr(emq_: Run, valkey_url: str) -> None:
+async def test_server_address_is_printed_to_stderr(emq_: Run, jobs: emq.Jobs, valkey_url: str) -> None:
+    await jobs.enqueue(emq.mint("JOB"), "")
     done = await emq_("pause")
     assert done.stderr == f"emq: on {valkey_url.partition('?')[0]}\n"
 

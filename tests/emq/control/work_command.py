@@ -60,8 +60,11 @@ class Work:
         self.queues: tuple[str, ...] = (queue,)
 
     async def start(self, handler: str, *more: str) -> Running:
+        return await self.start_command("work", handler, *self.queues, *more)
+
+    async def start_command(self, *words: str) -> Running:
         process = await asyncio.create_subprocess_exec(
-            *(Path(sys.executable).with_name("emq"), "work", handler, *self.queues, *more),
+            *(Path(sys.executable).with_name("emq"), *words),
             cwd=self.folder,
             env=self.environment,
             stdout=asyncio.subprocess.PIPE,
