@@ -2,18 +2,30 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from collections.abc import Callable
+from functools import wraps
+from typing import TYPE_CHECKING, Any
 
 from ..app.celery_hints import getattr_with, refusing_options
 from .celery_hints import CALL_OPTIONS, TASK_ATTRIBUTES, TASK_OPTIONS
 from .framework import base
 
 
+def _inherited(name: str) -> Callable[..., Any]:
+    """Return a method that looks up Django's at each call, so that a test's patch of Django's class applies."""
+
+    @wraps(getattr(base.Task, name))
+    def call(self: Task, /, *args: Any, **kwargs: Any) -> Any:
+        return getattr(super(Task, self), name)(*args, **kwargs)
+
+    return call
+
+
 class Task(base.Task):  # type: ignore[misc]
     """Django's ``Task``, with errors that name the equivalents of Celery's calls, and methods that a test can patch."""
 
-    __init__ = refusing_options("@task", TASK_OPTIONS)(base.Task.__init__)
-    using = refusing_options("using()", CALL_OPTIONS)(base.Task.using)
+    __init__ = refusing_options("@task", TASK_OPTIONS)(_inherited("__init__"))
+    using = refusing_options("using()", CALL_OPTIONS)(_inherited("using"))
 
     # Django's class refuses every assignment, so `mock.patch` could not replace `enqueue`. Its fields stay frozen.
 

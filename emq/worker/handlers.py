@@ -93,9 +93,9 @@ def each(
         delay_of: returns the milliseconds until the next attempt of a job that failed.
 
     Raises:
-        MalformedArgument: the handler or a middleware is not async, or takes other arguments.
+        MalformedArgument: the handler or a middleware is not async, or a middleware takes other arguments.
     """
-    require_handler(handler, "handler")
+    require_async(handler, "handler")
     for layer in middleware:
         require_middleware(layer, "middleware")
     handler = with_middleware(handler, middleware)
@@ -118,9 +118,9 @@ def batch(
     """Wrap a batch handler. Jobs missing from its result are done, and an exception applies to all jobs.
 
     Raises:
-        MalformedArgument: the handler or a middleware is not async, or takes other arguments.
+        MalformedArgument: as for `each`.
     """
-    require_handler(handler, "batch", ["jobs"])
+    require_async(handler, "batch")
     for layer in middleware:
         require_middleware(layer, "middleware")
     handler = with_middleware(handler, middleware)
@@ -151,26 +151,25 @@ def _call_middleware(
     return middleware(job_or_jobs, call_next)
 
 
-def require_handler(handler: object, name: str, parameters: Sequence[str] = ("job",)) -> None:
-    """Raise ``MalformedArgument`` unless ``handler`` is async, and accepts an argument for each of ``parameters``.
+def require_async(function: object, name: str) -> None:
+    """Raise ``MalformedArgument`` unless ``function`` is async.
 
-    Any other object would fail every job that it is given.
+    A handler's parameters are not checked, because a middleware may pass further arguments to it.
     """
-    if not is_async(handler):
+    if not is_async(function):
         raise MalformedArgument(
-            f"{name} must be an async function, not {handler!r:.80}: define it with `async def`, "
+            f"{name} must be an async function, not {function!r:.80}: define it with `async def`, "
             "and run blocking code with `await asyncio.to_thread(...)`"
-        )
-    if not accepts(handler, len(parameters)):
-        raise MalformedArgument(
-            f"{name} must be an async function of ({', '.join(parameters)}), "
-            f"but {handler!r:.80} takes other arguments"
         )
 
 
 def require_middleware(middleware: object, name: str) -> None:
-    """Raise ``MalformedArgument`` unless this is a `Middleware`."""
-    require_handler(middleware, name, ["job", "call_next"])
+    """Raise ``MalformedArgument`` unless this is a `Middleware`. Any other object would fail every job."""
+    require_async(middleware, name)
+    if not accepts(middleware, 2):
+        raise MalformedArgument(
+            f"{name} must be an async function of (job, call_next), but {middleware!r:.80} takes other arguments"
+        )
 
 
 def _outcome_for_error(

@@ -85,7 +85,8 @@ class Worker:
         options: see :class:`emq.WorkerOptions`.
 
     Raises:
-        MalformedArgument: both handlers or neither were passed, or the handler is not an async function.
+        MalformedArgument: both handlers or neither were passed, the handler is not an async function, or
+            ``batch`` is the result of `emq.tasks`.
     """
 
     @overload
@@ -163,6 +164,10 @@ class Worker:
             )
         if batch is None:
             work, jobs_per_call = handlers.each(cast(EachHandler, handler), middleware, policies.delay_of), 1
+        elif Workload.is_carried_by(batch) and not (options.middleware or hasattr(batch, "__wrapped__")):
+            raise MalformedArgument(
+                "a task takes one job, so pass emq.tasks(...) as the handler, not as batch"
+            )
         else:
             work, jobs_per_call = handlers.batch(batch, middleware), self._options.batch
         self._records = JobRecords(queue, self._options.lease_ms)

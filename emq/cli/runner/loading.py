@@ -31,8 +31,12 @@ class LoadError(EmqError):
     """An import path does not resolve to a usable object. The command reports it as a usage error."""
 
 
-def load_handler(path: str) -> Any:
-    """Return the handler at ``MODULE:NAME``. An app or a single task is wrapped in a handler."""
+def load_handler(path: str, *, has_middleware: bool = False) -> Any:
+    """Return the handler at ``MODULE:NAME``. An app or a single task is wrapped in a handler.
+
+    Args:
+        has_middleware: whether a middleware calls the handler, and so may pass it further arguments.
+    """
     from ...app import App  # the other commands start faster without it
     from ...app.definition import BaseTask
     from ...app.running.apps import tasks
@@ -42,7 +46,7 @@ def load_handler(path: str) -> Any:
         handler = tasks(handler) if isinstance(handler, App | BaseTask) else handler
     except MalformedArgument as error:
         raise LoadError(str(error)) from error
-    if not (is_async(handler) and accepts(handler, 1)):
+    if not (is_async(handler) and (has_middleware or accepts(handler, 1))):
         raise LoadError(
             f"{path} must be an async function that takes one job, a task or an emq.App, "
             f"not {handler!r:.80}{_suggest_app(path)}"

@@ -30,6 +30,7 @@ from ...worker.worker import Worker
 from ...worker.workload import Workload
 from .config import LIFESPAN_TIMEOUT_S, Config, start_worker_logging
 from .group import Totals, WorkerGroup
+from .handler_checks import check_batch_flag
 from .liveness import serving_liveness
 from .loading import apply_workload, check_queues, load_handler, load_options
 from .retirement import Retirement
@@ -55,9 +56,10 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
     restore_default_signals()  # no job has been claimed yet, so a signal can safely kill the process
     print_promptly()
     has_url_variable = bool(os.environ.get("REDIS_URL"))  # the application may set it later, from a file
-    handler = load_handler(config.handler)
+    handler = load_handler(config.handler, has_middleware=bool(config.middleware))
     options = load_options(config, handler)
     start_worker_logging(config.log_level, supervised=config.supervised)
+    check_batch_flag(config, handler)
     config = apply_workload(config, Workload.of(handler), has_url_variable)
     warn_of_shared_caches(config.url)
     if config.shows_jobs and not (jobs_log := logging.getLogger("emq.jobs")).level:

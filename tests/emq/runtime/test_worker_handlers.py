@@ -174,14 +174,7 @@ class Handler:
 
 
 @pytest.mark.parametrize("name", ["handler", "batch"])
-async def test_worker_rejects_a_handler_that_takes_other_arguments(jobs: emq.Jobs, name: str) -> None:
-    async def too_few() -> None: ...
-
-    async def keyword_only(*, job: HeldJob) -> None: ...
-
-    for wrong in (too_few, keyword_only, Handler().with_more):
-        with pytest.raises(MalformedArgument, match="takes other arguments"):
-            Worker(jobs, **{name: wrong})
+async def test_worker_rejects_a_middleware_that_takes_other_arguments(jobs: emq.Jobs, name: str) -> None:
     with pytest.raises(MalformedArgument, match=r"^middleware .* takes other arguments"):
         Worker(jobs, **{name: Handler()}, options=WorkerOptions(middleware=[Handler()]))
 
