@@ -9,9 +9,9 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import TypeAlias, TypeVar
 
-from .durations import Milliseconds, as_ms, may_mean_seconds
+from .durations import Milliseconds, as_ms, last_backoff_ms, may_mean_seconds, warn_of_unit
 from .errors import EmqError, HandshakeRefused, Uncertain, Unreachable, reason_of
-from .results import Again, Later, Refused
+from .results import Refused
 
 T = TypeVar("T")
 
@@ -30,7 +30,8 @@ class _NamedBackoff:
         self._delay_ms = delay_ms
 
     def __call__(self, attempts: int) -> int:
-        return self._delay_ms(attempts)
+        last_backoff_ms.set(delay_ms := self._delay_ms(attempts))
+        return delay_ms
 
     def __repr__(self) -> str:
         return self._name
@@ -57,11 +58,14 @@ def full_jitter(
         inner: the backoff that sets the maximum delay after each attempt.
         dice: a function that returns a random number from 0 to 1.
     """
-    return _NamedBackoff(
-        f"full_jitter({inner!r})",
-        lambda attempts: round(as_ms(inner(attempts), "a backoff") * dice()),
-        _doubtful_ms(inner),
-    )
+
+    def delay_ms(attempts: int) -> int:
+        if may_mean_seconds(max_delay := inner(attempts)):
+            backoff._doubtful_ms = max_delay
+        return round(as_ms(max_delay, "a backoff") * dice())
+
+    backoff = _NamedBackoff(f"full_jitter({inner!r})", delay_ms, _doubtful_ms(inner))
+    return backoff
 
 
 def doubling(first_ms: Milliseconds, cap_ms: Milliseconds) -> Backoff:
@@ -102,9 +106,20 @@ def exponential(
     return _NamedBackoff(f"exponential({first_ms}, {cap_ms})", delay_ms, *given)
 
 
-def _doubtful_ms(delay: object) -> object:
-    """Return the plain number below 1,000 that a backoff, an ``Again`` or a ``Later`` was given, or ``None``."""
-    return vars(delay).get("_doubtful_ms") if isinstance(delay, _NamedBackoff | Again | Later) else None
+def _doubtful_ms(backoff: object) -> object:
+    """Return the number that one of emq's backoff functions was given, if that may mean seconds."""
+    return backoff._doubtful_ms if isinstance(backoff, _NamedBackoff) else None
+
+
+def _with_unit_check(backoff: Backoff, subject: str) -> Backoff:
+    """Return a backoff that warns if ``backoff`` was given, or returns, a number that may mean seconds."""
+
+    def checked(attempts: int) -> int:
+        delay = backoff(attempts)
+        warn_of_unit(subject, _doubtful_ms(backoff) or (delay if may_mean_seconds(delay) else None))
+        return delay
+
+    return checked
 
 
 OUTAGE_FIRST_DELAY_MS = 100

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import logging
 import math
+from contextvars import ContextVar
 from datetime import timedelta
 from typing import TypeAlias, overload
 
@@ -16,6 +18,14 @@ Milliseconds: TypeAlias = int | timedelta
 """A whole number of milliseconds, or a `timedelta`."""
 
 MAX_DURATION_S = 10**11
+
+last_backoff_ms: ContextVar[int | None] = ContextVar("last_backoff_ms", default=None)
+"""The latest result of one of emq's backoff functions. A program that passes it on has not mistaken the unit."""
+
+log: logging.Logger = logging.getLogger("emq.worker")
+
+_DAY_S = 86_400
+_warned_subjects: set[str] = set()
 
 
 def to_ms(duration: Duration, name: str, *, allow_zero: bool = True) -> int:
@@ -39,8 +49,23 @@ def to_ms(duration: Duration, name: str, *, allow_zero: bool = True) -> int:
 
 
 def may_mean_seconds(duration: object) -> bool:
-    """Return whether a number of milliseconds is so small that its author may have meant seconds."""
-    return isinstance(duration, int | float) and 0 < duration < 1_000
+    """Return whether a plain number of milliseconds looks like seconds, as 60, 1,800 and 86,400 do, but not 5,000."""
+    is_doubtful = isinstance(duration, int | float) and 0 < duration <= _DAY_S and duration % 1_000 != 0
+    return is_doubtful and duration != last_backoff_ms.get()
+
+
+def warn_of_unit(subject: str, number: object) -> None:
+    """Warn, once for each subject, of a number that `may_mean_seconds`. Do nothing for ``None``."""
+    if number is not None and subject not in _warned_subjects:
+        _warned_subjects.add(subject)
+        log.warning(
+            "%s gives %s as a duration, which means milliseconds; if you meant seconds, pass timedelta(seconds=%s), "
+            "and otherwise timedelta(milliseconds=...)",
+            subject,
+            number,
+            number,
+            extra={"event_key": "emq.tasks.delay_in_ms"},
+        )
 
 
 def as_ms(duration: Milliseconds, name: str) -> int:

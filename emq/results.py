@@ -332,6 +332,11 @@ class Later(Picklable):
         self.delay_ms: int = _require_valid_delay(delay_ms)
 
 
+def take_doubtful_ms(outcome: object) -> object:
+    """Return the number that an `Again` or a `Later` was given, if that may mean seconds and no caller has had it."""
+    return vars(outcome).pop("_doubtful_ms", None) if isinstance(outcome, Again | Later) else None
+
+
 class Dead(Picklable):
     """Fail the job permanently. The job becomes a dead letter, stored with ``error`` and ``traceback``."""
 

@@ -28,6 +28,7 @@ from .app_task import AppDecorator, AppTask
 from .celery_hints import APP_ATTRIBUTES, TASK_OPTIONS, advice_for, getattr_with
 from .handles import SyncTaskHandle, TaskHandle
 from .hooks import require_same_parameters
+from .names import TaskNames
 from .options import TaskOptions
 from .prepared import PreparedCall, aenqueue_calls, enqueue_calls, log_refusals, require_calls
 from .producer import AppProducer
@@ -93,6 +94,7 @@ class App:
             parse_url(url)
         self._url = url
         self._tasks: dict[str, AppTask[..., ..., Any]] = {}
+        self._names = TaskNames()
         self._queues: dict[str, sync.Queue] = {}
         self._chosen_queues: set[str] = set()
         self.lifespan: Lifespan | None = lifespan
@@ -258,20 +260,11 @@ class App:
             task.app = self
             if hook is not None:
                 require_same_parameters(task, hook)
-            # A module that is imported again replaces its own tasks.
-            if (known := self._tasks.get(task.name)) and _origin(known) != _origin(task):
-                raise MalformedArgument(
-                    f"{_origin(known)} and {_origin(task)} are both named {task.name!r}; "
-                    "rename one with @app.task(name=...)"
-                )
+            self._names.claim(task.name, task.function)
             self._tasks[task.name] = task
             return task
 
         return decorate if function is None else decorate(function)
-
-
-def _origin(task: AppTask[..., ..., Any]) -> str:
-    return f"{task.function.__module__}.{getattr(task.function, '__qualname__', task.name)}"
 
 
 def check_app(app: App) -> None:

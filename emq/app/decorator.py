@@ -80,7 +80,8 @@ def task(
     return value are serialized as JSON according to their annotations. If the first parameter is annotated with
     `emq.HeldJob`, or `emq.SyncJob` in a plain ``def`` task, it receives the job, and callers omit that argument.
 
-    The options are those of `emq.App.task`.
+    The options are ``name``, ``attempts``, ``timeout``, ``backoff``, ``process`` and ``strict``, which mean the same
+    as in `emq.App.task`. Its other options, such as ``queue``, ``cron`` and ``priority``, need an app.
 
     Raises:
         MalformedArgument: an option is invalid, or the function is a generator.

@@ -150,7 +150,7 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
 
 
 class Task(BaseTask[CallParams, EnqueueParams, R], Sender[EnqueueParams, R]):
-    """A task that can be enqueued in any queue. Create one with `emq.task`, which documents the options."""
+    """A task that can be enqueued in any queue. Create one with `emq.task`, which lists the options."""
 
     def __init__(
         self,

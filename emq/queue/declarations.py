@@ -12,6 +12,7 @@ import logging
 import secrets
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from datetime import timedelta
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 from ..connection.resp import checked
@@ -66,7 +67,11 @@ class Schedule:
                 self.name, self.cron, self.payload, tz=self.tz, group=self.lane, overlap=self.overlap
             )
         return await queue.repeats.every(
-            self.name, self.every_ms, self.payload, group=self.lane, overlap=self.overlap
+            self.name,
+            timedelta(milliseconds=self.every_ms),
+            self.payload,
+            group=self.lane,
+            overlap=self.overlap,
         )
 
 

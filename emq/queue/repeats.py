@@ -11,6 +11,7 @@ from zoneinfo import ZoneInfo
 
 from ..connection.connector import Connector
 from ..connection.resp import Reply, ServerError, checked
+from ..durations import may_mean_seconds, warn_of_unit
 from ..errors import EmqError, Gone, MalformedArgument, ServerRefused
 from ..ids import gate_group, mint, unix_ms
 from ..keys import Keyspace
@@ -132,6 +133,8 @@ class Repeats:
         Source: lua/repeat_register.lua
         """
         interval_ms = _interval_ms(every_ms)
+        if may_mean_seconds(every_ms):
+            warn_of_unit(f"a repeat of queue {self._keys.queue}", every_ms)
         first_due_ms = interval_ms + await self._now()
         return await self._register(name, "every_ms", str(interval_ms), first_due_ms, payload, group, overlap)
 

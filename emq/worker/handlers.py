@@ -12,9 +12,21 @@ from functools import partial
 from types import FrameType
 from typing import Any, TypeAlias, cast
 
+from ..durations import warn_of_unit
 from ..errors import MalformedArgument
 from ..queue.dead_letter_log import describe_job
-from ..results import DONE, Again, Dead, Done, Later, Outcome, Result, described, format_traceback
+from ..results import (
+    DONE,
+    Again,
+    Dead,
+    Done,
+    Later,
+    Outcome,
+    Result,
+    described,
+    format_traceback,
+    take_doubtful_ms,
+)
 from ..support.background import is_async
 from ..support.escaping import sanitize_record
 from ..support.signatures import accepts
@@ -51,9 +63,10 @@ class _OutcomeReader:
     def __init__(self) -> None:
         self._has_warned = False
 
-    def outcome(self, answer: object) -> Outcome:
+    def outcome(self, job: HeldJob, answer: object) -> Outcome:
         """Return the outcome of one job."""
         if isinstance(answer, _OUTCOME_TYPES):
+            _check_unit(job, answer)
             return answer
         if answer is not None and not self._has_warned:
             self._has_warned = True
@@ -68,9 +81,9 @@ class _OutcomeReader:
     def outcomes(self, jobs: Sequence[HeldJob], answer: object) -> Outcomes:
         """Return the outcome of each job in a batch."""
         if not isinstance(answer, Mapping):
-            return dict.fromkeys([job.id for job in jobs], self.outcome(answer))
+            return dict.fromkeys([job.id for job in jobs], self.outcome(jobs[0], answer))
         if not any(isinstance(value, _OUTCOME_TYPES) for value in answer.values()):
-            return dict.fromkeys([job.id for job in jobs], self.outcome(answer or None))
+            return dict.fromkeys([job.id for job in jobs], self.outcome(jobs[0], answer or None))
         job_ids = {job.id for job in jobs}
         default: Outcome = DONE
         if unknown_ids := [id for id in answer if id not in job_ids]:
@@ -81,7 +94,7 @@ class _OutcomeReader:
             )
             log.error("invalid batch result: %s", message, extra={"event_key": "emq.worker.unknown_ids"})
             default = Again(error=message)
-        return {job.id: self.outcome(answer.get(job.id, default)) for job in jobs}
+        return {job.id: self.outcome(job, answer.get(job.id, default)) for job in jobs}
 
 
 def each(
@@ -105,7 +118,7 @@ def each(
         (job,) = jobs
         try:
             answer = await handler(job)
-            return {job.id: DONE if answer is None else outcome_reader.outcome(answer)}
+            return {job.id: DONE if answer is None else outcome_reader.outcome(job, answer)}
         except BaseException as error:
             return {job.id: _outcome_for_error(error, jobs, delay_of)}
 
@@ -180,6 +193,7 @@ def _outcome_for_error(
     if isinstance(error, Again | Dead) and (error.__cause__ or error.__context__):
         error.traceback = error.traceback or format_traceback(error)
     if isinstance(error, Again | Later | Dead):
+        _check_unit(jobs[0], error)
         return error
     if _must_propagate(error):
         raise error
@@ -208,6 +222,11 @@ def _outcome_for_error(
     if is_final and len(jobs) == 1:  # the other jobs of a batch may have attempts left
         return Dead(described(error), traceback=format_traceback(error))
     return Again(delay_ms, error=described(error), traceback=format_traceback(error))
+
+
+def _check_unit(job: HeldJob, outcome: object) -> None:
+    if number := take_doubtful_ms(outcome):
+        warn_of_unit(f"the handler of queue {job.queue}", number)
 
 
 def _must_propagate(error: BaseException) -> bool:

@@ -156,7 +156,7 @@ class WorkerOptions:
         for name in (*durations, "backoff"):
             if isinstance(value := getattr(self, name), timedelta):
                 ms = as_ms(value, name)
-                object.__setattr__(self, name, fixed(ms) if name == "backoff" else ms)
+                object.__setattr__(self, name, fixed(value) if name == "backoff" else ms)
         for name in (*durations, "batch", "concurrency", "max_attempts"):
             value = getattr(self, name)
             if name in ("max_attempts", "timeout_ms") and callable(value):

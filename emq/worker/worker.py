@@ -12,6 +12,7 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Literal, cast, overload
 
+from ..backoff import _with_unit_check
 from ..compat.calls import argument_aliases
 from ..compat.connectors import accepts_connector
 from ..connection.connector import Connector
@@ -125,7 +126,11 @@ class Worker:
             raise MalformedArgument(
                 f"options must be emq.WorkerOptions, such as emq.WorkerOptions(max_attempts=3), not {options!r:.80}"
             )
-        self._options = replace(options, concurrency=options.concurrency or (CONCURRENCY if handler else 1))
+        self._options = replace(
+            options,
+            concurrency=options.concurrency or (CONCURRENCY if handler else 1),
+            backoff=_with_unit_check(options.backoff, f"the worker of {queue.name}"),
+        )
         self._conn = conn = queue.conn
         self._queue = queue
         self._jobs = queue.lanes

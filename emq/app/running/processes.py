@@ -17,10 +17,11 @@ import subprocess
 import sys
 import weakref
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any, TypeAlias
 
 from ...errors import MalformedArgument, ProcessDied
-from ...results import DONE, Again
+from ...results import DONE, Again, Later, take_doubtful_ms
 from ...support.subprocesses import describe_exit
 from ...worker.job import HeldJob
 from ...worker.policy import JobPolicy
@@ -31,8 +32,11 @@ from .runner import Runner
 START_TIMEOUT_S = 60
 """How long a child may take to start and import a task. This does not count towards the task's timeout."""
 
+CHILD_OPTIONS = ("strict",)
+"""The options that are sent to a child, as JSON. All others take effect in the worker."""
+
 _Source: TypeAlias = tuple[Location, dict[str, Any]]
-"""Where a child finds a task, and the task's options."""
+"""Where a child finds a task, and the values of `CHILD_OPTIONS`."""
 
 # Set sys.path before the import, so that the child loads the same emq as the worker.
 _BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.app.running.child import main; main()"
@@ -44,15 +48,12 @@ class ProcessRunner(Runner):
     def __init__(self, task: BaseTask[..., ..., Any], middleware: Sequence[Any], pool: ProcessPool) -> None:
         super().__init__(task, middleware)
         self._pool = pool
-        # A backoff function stays behind, and a duration arrives in its field that ends in `_ms`.
-        options = {
-            key: value
-            for key, value in vars(task.options).items()
-            if isinstance(value, int | float | str | tuple)
-        }
+        options = {name: getattr(task.options, name) for name in CHILD_OPTIONS}
         self._source: _Source = (_locate(task), options)
         if task.timeout_ms is not None:  # allow for startup; the pool enforces the exact limit
-            self.policy = JobPolicy(task.attempts, task.timeout_ms + START_TIMEOUT_S * 1_000, task.backoff)
+            self.policy = replace(
+                self.policy or JobPolicy(), timeout_ms=task.timeout_ms + START_TIMEOUT_S * 1_000
+            )
 
     async def outcome(self, job: HeldJob, values: Any) -> object:
         with self._entered(job):
@@ -106,7 +107,13 @@ class ProcessPool:
         too_slow = Again(error=f"the task took longer than {timeout_ms} ms, so its process was killed")
         reply = await child.ask(payload, None if timeout_ms is None else timeout_ms / 1_000, too_slow)
         self._idle_children.append(child)
-        return decode_reply(reply)
+        # The child has checked a delay's unit. Here every delay is a plain number, which must not cause a warning.
+        try:
+            take_doubtful_ms(outcome := decode_reply(reply))
+        except (Again, Later) as delay:
+            take_doubtful_ms(delay)
+            raise
+        return outcome
 
     async def close(self) -> None:
         """Kill the idle children. The pool stays usable."""

@@ -5,14 +5,14 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import inspect
-import logging
 from collections.abc import Awaitable, Callable, Sequence
 from contextvars import copy_context
 from functools import partial
 from typing import TYPE_CHECKING, Any, cast
 
-from ...backoff import _doubtful_ms
-from ...results import DONE, Again, Later
+from ...backoff import _doubtful_ms, _with_unit_check
+from ...durations import warn_of_unit
+from ...results import DONE, Again, Later, take_doubtful_ms
 from ...support.background import is_async
 from ...worker.handlers import with_middleware
 from ...worker.integrations.django_connections import call_with_fresh_connections, with_fresh_connections
@@ -24,10 +24,6 @@ from ..sync_calls import call_checked, worker_loop
 if TYPE_CHECKING:
     from ...worker.workload import Workload
     from ..definition import BaseTask
-
-log: logging.Logger = logging.getLogger("emq.worker")
-
-_warned_tasks: set[str] = set()
 
 
 class Runner:
@@ -47,11 +43,13 @@ class Runner:
         self.task = task
         self._workload = workload
         self.read: Callable[[Any], Any] = task.parameters.read
-        policy = JobPolicy(task.attempts, task.timeout_ms, task.backoff)
+        self._subject = f"task {task.name}"
+        backoff = None if task.backoff is None else _with_unit_check(task.backoff, self._subject)
+        policy = JobPolicy(task.attempts, task.timeout_ms, backoff)
         self.policy: JobPolicy | None = None if policy == JobPolicy() else policy
         self._layers = [layer for layer in middleware if is_async(layer)]
         self._contexts = [layer for layer in middleware if not is_async(layer)]
-        self._check_unit(task.backoff)
+        warn_of_unit(self._subject, _doubtful_ms(task.backoff))
 
     def run(self, job: HeldJob, values: Any) -> Awaitable[object]:
         """Return the outcome of a job with these decoded arguments, as the async middleware leaves it."""
@@ -64,10 +62,10 @@ class Runner:
         try:
             value = await self.call(job, values)
         except (Again, Later) as delay:
-            self._check_unit(delay)
+            warn_of_unit(self._subject, take_doubtful_ms(delay))
             raise
         if value is not None:
-            self._check_unit(value)
+            warn_of_unit(self._subject, take_doubtful_ms(value))
         return self.task.returns.outcome(value)
 
     def call(self, job: HeldJob, values: Any) -> Awaitable[object]:
@@ -116,16 +114,3 @@ class Runner:
             for make_context in self._contexts:
                 stack.enter_context(make_context(job))
             return cast("contextlib.ExitStack[bool]", stack.pop_all())
-
-    def _check_unit(self, delay: object) -> None:
-        """Warn, once for each task, of a delay in milliseconds that looks like seconds, as in ``emq.Later(60)``."""
-        if (number := _doubtful_ms(delay)) is not None and self.task.name not in _warned_tasks:
-            _warned_tasks.add(self.task.name)
-            log.warning(
-                "task %s gives %s as a delay, which means milliseconds; "
-                "if you meant seconds, pass timedelta(seconds=%s)",
-                self.task.name,
-                number,
-                number,
-                extra={"event_key": "emq.tasks.delay_in_ms"},
-            )

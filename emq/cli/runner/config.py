@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 from dataclasses import dataclass, field
+from datetime import timedelta
 
 from ...backoff import exponential, fixed
 from ...connection.connector import REMEMBER_MS
@@ -83,7 +84,7 @@ class Config:
 
     def options(self) -> WorkerOptions:
         """Return the options of each queue's worker, without middleware and lifespan."""
-        first_ms, max_ms = self.backoff_ms
+        first, most_ms = timedelta(milliseconds=self.backoff_ms[0]), self.backoff_ms[1]
         return WorkerOptions(
             lease_ms=self.lease_ms,
             beat_ms=self.beat_ms,
@@ -91,7 +92,7 @@ class Config:
             concurrency=self.concurrency,
             prefetch=self.prefetch,
             max_attempts=self.attempts,
-            backoff=fixed(first_ms) if max_ms is None else exponential(first_ms, max_ms),
+            backoff=fixed(first) if most_ms is None else exponential(first, timedelta(milliseconds=most_ms)),
             timeout_ms=self.timeout_ms,
             grace_ms=max(1, self.grace_ms),
             rerun_interrupted=self.rerun_interrupted,

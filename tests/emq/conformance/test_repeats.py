@@ -140,7 +140,7 @@ async def test_corrupt_repeat_is_logged_once_and_does_not_affect_the_others(
     due: int | str,
     why: str,
 ) -> None:
-    await repeats.every("sweep", 100, "")
+    await repeats.every("sweep", timedelta(milliseconds=100), "")
     verb, *words = odd
     await jobs.conn.command(verb, keys.record("odd"), *words)
     await jobs.conn.command("ZADD", keys.cron, due, "odd")

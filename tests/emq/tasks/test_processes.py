@@ -177,11 +177,12 @@ def test_tasks_that_a_child_cannot_run_are_refused_when_the_worker_starts() -> N
         emq.tasks(emq.task(process=True)(with_job))
 
 
-async def test_a_child_has_the_options_of_its_task(jobs):
+async def test_a_child_receives_only_the_options_that_it_needs(jobs):
     app = emq.App(jobs.conn.url)
     task = app.task(queue=jobs.name, process=True, strict=True, limit=3)(process_tasks.own_options)
+    vars(task.options)["retry_on"] = (OSError,)  # as a new option might be, which JSON cannot encode
     handle = await task.aenqueue()
 
     await run_until_empty(jobs, emq.tasks(app))
 
-    assert await handle.result() == (True, 3)
+    assert await handle.result() == (True, None)

@@ -7,7 +7,9 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
+import inspect
 import os
+import typing
 from datetime import UTC, datetime, timedelta
 from functools import partial
 
@@ -216,3 +218,17 @@ async def test_an_option_has_its_effect_or_is_refused(option, kind, way, jobs, t
 
 def test_every_option_is_covered():
     assert set(EFFECTS) == {field.name for field in dataclasses.fields(TaskOptions)}
+
+
+def test_the_typed_overload_and_the_docstring_have_every_option_with_its_default():
+    parameters = inspect.signature(typing.get_overloads(emq.App.task)[-1]).parameters
+    defaults = {field.name: field.default for field in dataclasses.fields(TaskOptions)} | {"name": None}
+
+    assert {name: each.default for name, each in parameters.items() if name != "self"} == defaults
+    assert [name for name in defaults if f" {name}: " not in emq.App.task.__doc__] == []
+
+
+def test_the_decorator_without_an_app_names_exactly_the_options_that_it_takes():
+    sentence = emq.task.__doc__.partition("The options are")[2].partition("which mean")[0]
+
+    assert sentence.split("``")[1::2] == [*inspect.signature(emq.task).parameters][1:]

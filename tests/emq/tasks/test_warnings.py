@@ -3,14 +3,20 @@
 from __future__ import annotations
 
 import contextlib
+import importlib
+import re
+import sys
+import textwrap
 from datetime import timedelta
 
 import pytest
 
 import emq
 from emq.app import handles
+from emq.cli.runner.config import Config
 from emq.console.pages.parts import preview
 from emq.monitoring.metrics import of_worker
+from emq.testing import run_until_empty
 from tests.support.log_events import records
 
 pytestmark = pytest.mark.slow
@@ -27,12 +33,26 @@ pytestmark = pytest.mark.slow
         (emq.Later(timedelta(milliseconds=6)), 0),
         (emq.Later(0), 0),
         (emq.Again(1_000), 0),
+        (emq.Again(1_800), 1),
+        (emq.Later(86_400), 1),
+        (emq.Later(86_401), 0),
+        (emq.Later(60_000), 0),
+        (emq.Again(timedelta(milliseconds=1_800)), 0),
+        (emq.exponential(1_000, 3_600), 1),
+        (emq.exponential(1_000, 60_000), 0),
+        (lambda attempt: 1_800, 1),
+        (lambda attempt: 1.5, 1),
+        (lambda attempt: 2_000 * attempt, 0),
+        (lambda attempt: timedelta(milliseconds=1_800), 0),
+        (lambda attempt: min(emq.doubling(timedelta(seconds=1.8), 9_000)(attempt), 5_000), 0),
+        (emq.full_jitter(lambda attempt: 1_800), 1),
+        (emq.full_jitter(lambda attempt: 2_000, dice=lambda: 0.9), 0),
         (emq.exponential(timedelta(milliseconds=2), timedelta(milliseconds=3)), 0),
         (0.002, 0),
     ],
-    ids=repr,
+    ids=lambda value: re.sub(r"<function.*>", "function", repr(value)),
 )
-def test_a_small_plain_number_of_milliseconds_is_reported_once(emq_worker, caplog, queue, delay, warnings):
+def test_a_plain_number_that_looks_like_seconds_is_reported_once(emq_worker, caplog, queue, delay, warnings):
     app, is_outcome = emq.App(), isinstance(delay, Exception)
 
     @app.task(name=queue, backoff=None if is_outcome else delay)
@@ -44,6 +64,121 @@ def test_a_small_plain_number_of_milliseconds_is_reported_once(emq_worker, caplo
 
     assert emq_worker(app, skip_delays=True).completed == 1
     assert len(records(caplog, "emq.tasks.delay_in_ms")) == warnings
+
+
+@pytest.mark.parametrize(("delay", "warnings"), [(1_800, 1), (2_000, 0), (timedelta(seconds=1.8), 0)])
+@pytest.mark.parametrize("place", ["raised", "returned", "batch", "backoff", "fixed", "repeat"])
+async def test_a_raw_handler_and_a_repeat_get_the_same_warning(jobs, caplog, place, delay, warnings):
+    async def handle(job):
+        if place == "raised":
+            raise emq.Later(delay)
+        return emq.Again(delay if place == "returned" else None)
+
+    async def handle_all(given):
+        return {job.id: emq.Again(delay) for job in given}
+
+    backoff = {"backoff": lambda attempt: delay, "fixed": emq.fixed(delay)}.get(place, timedelta(seconds=1.8))
+    for name in ("first", "second"):
+        await jobs.enqueue(emq.mint("JOB"), name)
+        await jobs.repeats.every(name, delay if place == "repeat" else timedelta(hours=1), "")
+    handler = {"batch": handle_all} if place == "batch" else {"handler": handle}
+    await run_until_empty(jobs, **handler, options=emq.WorkerOptions(backoff=backoff))
+
+    assert len(records(caplog, "emq.tasks.delay_in_ms")) == warnings
+
+
+async def test_the_durations_that_emq_has_converted_or_computed_are_not_reported(jobs, caplog):
+    app = emq.App(jobs.conn.url)
+    app.task(queue=jobs.name, name=jobs.name, every=80.5)(lambda: None)
+    await jobs.enqueue(*app.task(queue=jobs.name, process=True)(postpone).job())
+    flags = Config(*[None] * 7, 30_000, None, 1_000, 2, (1_500, 2_500), (), None, None, None, False)
+    jittered = emq.exponential(timedelta(seconds=1.8), 60_000, dice=lambda: 1.0)
+
+    @app.task(queue=jobs.name, name=f"{jobs.name}.failing")
+    def fail(own_delay: bool) -> None:
+        raise emq.Again(jittered(1) if own_delay else None)
+
+    await jobs.enqueue_many([fail.job(True), fail.job(False)])
+    await emq.Worker(jobs, emq.tasks(app), options=flags.options()).run(until_empty=True)
+
+    assert len(await jobs.repeats.browse()) == 1
+    assert not records(caplog, "emq.tasks.delay_in_ms")
+
+
+def postpone() -> None:
+    raise emq.Later(timedelta(seconds=80.5))
+
+
+SHARED = """
+import emq
+
+app = emq.App()
+
+def logged(function):
+    def wrapper(user: int):
+        return function(user)
+    return wrapper
+
+def make_task(text):
+    @app.task
+    def send(user: int):
+        return text
+    return send
+"""
+
+
+@pytest.fixture
+def load(tmp_path, monkeypatch):
+    """Write a module that has the names of ``SHARED``, and import it."""
+
+    def load(name: str, source: str):
+        (tmp_path / f"{name}.py").write_text("from shared_app import *\n" + textwrap.dedent(source))
+        importlib.invalidate_caches()
+        return importlib.import_module(name)
+
+    (tmp_path / "shared_app.py").write_text(SHARED)
+    monkeypatch.syspath_prepend(tmp_path)
+    yield load
+    for name in ("shared_app", "first_tasks", "second_tasks"):
+        sys.modules.pop(name, None)
+
+
+DEFINITIONS = {
+    "decorator": "@app.task\n@logged\ndef {name}(user): ...\n",
+    "factory": "{name} = make_task('{name}')\n",
+    "lambda": "{name} = logged(app.task(lambda user: '{name}'))\n",
+    "copied function": "@app.task\ndef send(user): return '{name}'\n",
+}
+
+
+@pytest.mark.parametrize("form", DEFINITIONS)
+def test_a_task_that_takes_another_s_name_is_reported_once(load, caplog, form):
+    load("first_tasks", "".join(DEFINITIONS[form].format(name=name) for name in ("welcome", "delete", "ban")))
+
+    (warning,) = records(caplog, "emq.tasks.name_repeated")
+    assert "functools.wraps" in warning.getMessage()
+
+
+@pytest.mark.parametrize("form", ["decorator", "factory"])
+def test_a_name_that_two_modules_get_from_one_helper_is_reported(load, caplog, form):
+    for name in ("first_tasks", "second_tasks"):
+        load(name, DEFINITIONS[form].format(name=name))
+
+    assert len(records(caplog, "emq.tasks.name_repeated")) == 1
+
+
+@pytest.mark.parametrize("form", DEFINITIONS)
+def test_a_module_that_is_imported_again_replaces_its_task_in_silence(load, caplog, form):
+    module = load("first_tasks", DEFINITIONS[form].format(name="welcome"))
+    (first,) = module.app.tasks.values()
+
+    importlib.reload(module)
+    del sys.modules["first_tasks"]
+    (last,) = importlib.import_module("first_tasks").app.tasks.values()
+    module.app.task(name=last.name, attempts=2)(last)
+
+    assert last is not first
+    assert not records(caplog, "emq.tasks.name_repeated")
 
 
 @pytest.mark.parametrize(("child_queue", "warnings"), [("default", 1), ("other", 0)])
