@@ -1,10 +1,13 @@
-"""The quickstart's guarantees about order and retention hold for an app with its defaults."""
+"""The manual's claims about order, retention and cron expressions hold with the defaults."""
 
 from __future__ import annotations
+
+from datetime import UTC, datetime
 
 import pytest
 
 import emq
+from emq.queue.repeats import Repeats
 
 
 @pytest.mark.parametrize("options", [{}, {"priority": 5}, {"lane": emq.group("CUS", 7)}], ids=str)
@@ -37,3 +40,16 @@ def test_a_result_and_its_id_are_kept_for_five_minutes(emq_worker):
 
     assert before_ms <= expires_ms - 300_000 <= server_ms()
     assert (call.enqueue().duplicate, task.handle(call.id).result()) == (True, 42)
+
+
+@pytest.mark.parametrize(
+    ("expression", "days"), [("0 9 1-7 * 6", [*range(1, 8), 13, 20, 27]), ("0 9 * * 6#1", [6])]
+)
+async def test_cron_accepts_either_day_field_and_can_name_the_first_saturday(emq_conn, expression, days):
+    start_ms = int(datetime(2027, 2, 1, tzinfo=UTC).timestamp() * 1_000)
+    repeats = Repeats(emq_conn, "reports", clock=lambda: start_ms)
+    await repeats.cron("report", expression, "")
+
+    (repeat,) = await repeats.browse()
+
+    assert [time.day for time in repeat.times(12) if (time.year, time.month) == (2027, 2)] == days
