@@ -11,6 +11,24 @@ _EARLY = Path(__file__).with_name("80f80da.txt").read_text("utf-8").splitlines()
 # The releases whose tests fail, the reason, and a part of each test's id.
 CONFLICTS = [
     (
+        ["74df03b"],
+        "Two refusals stopped programs of 0.7.0: a handler with further parameters, and ssl_keyfile alone.",
+        [
+            "test_worker_rejects_a_handler_that_takes_other_arguments",
+            "test_an_unusable_file_is_named_in_the_error",
+        ],
+    ),
+    (
+        ["74df03b"],
+        "A test counts all log records, and its repeat of 100 ms now gets the warning about seconds.",
+        ["test_corrupt_repeat_is_logged_once_and_does_not_affect_the_others"],
+    ),
+    (
+        ["74df03b"],
+        "A test finds a child process's private copy of its task through gc, and reads an option of the worker.",
+        ["test_a_child_has_the_options_of_its_task"],
+    ),
+    (
         ["d5ff041", "74df03b"],
         "A test lists the Lua scripts, and there are new ones for the hooks of dead jobs.",
         ["test_every_script_has_a_calling_method"],
