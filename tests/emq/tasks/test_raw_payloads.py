@@ -5,14 +5,19 @@ from __future__ import annotations
 import asyncio
 import json
 import random
+import re
+import shlex
 from collections import Counter
+from pathlib import Path
 
 import pytest
 
 import emq
 from emq.keys import Keyspace
+from emq.queue.deaths import take_deaths
 from emq.testing import run_until_empty
 from tests.emq.conformance.steps import die
+from tests.emq.control.command import lines, run_here
 from tests.support.log_events import records
 from tests.support.steps import age_on_server
 from tests.support.waiting import running, until
@@ -157,6 +162,24 @@ async def test_a_raw_worker_says_once_that_it_leaves_the_records_and_purging_kee
 
     assert len(records(caplog, "emq.worker.hooks_left")) == 1
     assert await emq_conn.command("LRANGE", Keyspace("webhooks").deaths, 0, -1) == [FORGED.encode()]
+
+
+async def test_stats_counts_every_pending_hook_until_the_manual_s_command_deletes_them(emq_conn, emq_server):
+    async def stats() -> tuple[int, int]:
+        done = await asyncio.to_thread(run_here, ("stats", "webhooks", "--json", "--url", emq_server), "", 0)
+        return lines(done)[0]["pending_hooks"], lines(done)[0]["dead"]
+
+    webhooks = emq_conn.queue("webhooks")
+    await webhooks.enqueue_many([(emq.mint("JOB"), FORGED) for _ in range(3)])
+    await die(webhooks)
+    await take_deaths(webhooks)  # as a worker of 0.8.0 that was stopped halfway did
+    await die(webhooks), await die(webhooks)
+    assert await stats() == (3, 3)
+
+    manual = (Path(emq.__file__).parents[1] / "docs/emq/operating.md").read_text()
+    await emq_conn.command(*shlex.split(re.search(r"redis-cli -u \S+ (.*)", manual)[1]))
+
+    assert await stats() == (0, 3)
 
 
 @pytest.mark.parametrize("member", [{}, {"step": []}, {"step": "first"}, {"step": [[]]}, {"step": 7}, [], 7])
