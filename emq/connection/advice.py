@@ -75,7 +75,10 @@ def hangup_advice(endpoint: Endpoint) -> str:
     """
     advice = "It closed the connection, so it may have reached its limit of clients"
     if endpoint.tls:
-        return f"{advice}, or may require a client certificate in the URL option ssl_certfile"
+        return (
+            f"{advice}, or may require a client certificate in the URL option ssl_certfile. "
+            "If that port does not serve TLS, use a redis:// URL"
+        )
     return (
         advice
         if endpoint.kind is Kind.UNIX

@@ -189,14 +189,14 @@ class Server:
         try:
             await self._pool.ensure_connection(connection)
         except (redis_errors.RedisError, OSError, ValueError) as error:
-            raise self._connect_error(connection, error) from error
+            raise self._connect_error(error) from error
         finally:
             if task and task.cancelling() > cancel_count:
                 # redis-py sends its handshake with `asyncio.wait_for`, which in Python 3.11 may swallow a
                 # cancellation. Raise it again, so that the caller does stop.
                 raise asyncio.CancelledError
 
-    def _connect_error(self, connection: AbstractConnection, error: BaseException) -> NotSent:
+    def _connect_error(self, error: BaseException) -> NotSent:
         for cause in _causes(error):
             if reply := getattr(cause, "reply", None):
                 code, _, message = reply.partition(" ")
@@ -223,8 +223,9 @@ class Server:
                 lambda frames: wire.exchange([b"".join(frames)], len(frames), self._timeout_s), self.address
             )
         except ConnectionBroken as error:
+            outcome = "but did not answer" if isinstance(error, NoReply) else "and dropped it"
             raise Unreachable(
-                f"{self.address} accepted a connection and dropped it: {error}. "
+                f"{self.address} accepted a connection {outcome}: {error}. "
                 f"{self._advice_for(error)}. Nothing was sent."
             ) from error
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import socket
 
 import pytest
@@ -83,6 +84,16 @@ async def test_the_limit_of_clients_is_named(own_real_server):
 @pytest.mark.parametrize("scheme", ["rediss", "rediss+cluster"])
 async def test_tls_on_a_plain_port_gets_advice_to_use_none(address, scheme):
     assert "use a redis:// URL" in await refusal(f"{scheme}://:right@{address}?socket_connect_timeout=0.2")
+
+
+@pytest.mark.parametrize(("scheme", "advice"), [("redis", "a rediss:// URL"), ("rediss", "a redis:// URL")])
+async def test_a_port_that_closes_the_connection_gets_advice_about_the_other_scheme(scheme, advice):
+    async def hang_up(reader, writer):
+        await reader.read(65_536)
+        writer.close()
+
+    async with await asyncio.start_server(hang_up, "127.0.0.1", 0) as proxy:
+        assert advice in await refusal(f"{scheme}://127.0.0.1:{proxy.sockets[0].getsockname()[1]}")
 
 
 @pytest.mark.parametrize("protocol", [2, 3])
