@@ -1,4 +1,4 @@
-"""Each death of a marked job leaves one record, from which any worker can enqueue its hook."""
+"""Each death of a marked job leaves one record, from which an app's worker can enqueue its hook."""
 
 from __future__ import annotations
 
