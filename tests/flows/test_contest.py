@@ -179,8 +179,7 @@ async def test_a_midnight_post_gets_yesterday_by_an_edit_after_the_grace_period(
     assert await LeakScan(game).look() == []
 
 
-@pytest.mark.thorough
-@pytest.mark.parametrize("resume", ["tap", "command", "setting", "result"])
+@pytest.mark.parametrize("resume", ["result", "tap", "command", "setting"])  # `.ci/run` runs the first
 async def test_posts_pause_after_seven_idle_ones_and_resume(game, resume):
     group = await contest(game, "Bo")
     sent_before = sent_count(group)
