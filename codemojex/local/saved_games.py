@@ -104,7 +104,7 @@ def _copy(source: Path, target: Path) -> None:
         staging_folder = Path(scratch_folder, SAVED_GAMES_FOLDER)
         staging_folder.mkdir(mode=0o700)
         if (source / _DATABASE_FILE).exists():  # there is no SQLite file if DATABASE_URL was set
-            sqlite.copy(str(source / _DATABASE_FILE), str(staging_folder / _DATABASE_FILE))
+            sqlite.copy(str(source / _DATABASE_FILE), str(staging_folder / _DATABASE_FILE), reserve_bytes=0)
         for name in (_COUNTERS_FILE, "page.json", "page.key"):
             if (source / name).exists():
                 shutil.copy(source / name, staging_folder)

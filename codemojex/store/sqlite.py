@@ -18,6 +18,7 @@ import sqlite3
 import time
 from collections.abc import Callable, Iterator
 from functools import partial
+from pathlib import Path
 from typing import Any, TypeVar
 
 from sqlalchemy import Connection
@@ -25,6 +26,8 @@ from sqlalchemy.dialects import registry
 from sqlalchemy.dialects.sqlite.pysqlite import SQLiteDialect_pysqlite
 from sqlalchemy.exc import DBAPIError
 from sqlalchemy.util.concurrency import await_, in_greenlet
+
+from codemojex.store import disk_space
 
 T = TypeVar("T")
 
@@ -113,20 +116,30 @@ def prepare(connection: Any, _record: object, *, busy_ms: int = 0) -> None:
     cursor.close()
 
 
-def copy(source: str, target: str) -> None:
+def copy(source: str, target: str, *, reserve_bytes: int = disk_space.RESERVE_BYTES) -> None:
     """Copy the database at ``source``, which may be in use, to a plain file at ``target``.
 
     Raises:
-        OSError: the target cannot be written.
+        OSError: the target cannot be written, or it would leave less than ``reserve_bytes`` free.
     """
-    with (
-        contextlib.closing(sqlite3.connect(source)) as source_connection,
-        writing_to(target),
-        contextlib.closing(sqlite3.connect(target)) as target_connection,
-    ):
-        # The database is copied in one step, because an incremental backup restarts after every write.
-        source_connection.backup(target_connection)
-        target_connection.execute("PRAGMA journal_mode = DELETE")
+    with contextlib.closing(sqlite3.connect(source)) as source_connection:
+        # Hold one snapshot throughout. Otherwise the copy would start again after every write of the game.
+        source_connection.execute("BEGIN")
+        ((page_count, page_size),) = source_connection.execute(
+            "SELECT * FROM pragma_page_count, pragma_page_size"
+        )
+
+        def require_space(pages_left: int) -> None:
+            disk_space.require_space(Path(target).parent, pages_left * page_size, reserve_bytes)
+
+        require_space(page_count)
+        with writing_to(target), contextlib.closing(sqlite3.connect(target)) as target_connection:
+            source_connection.backup(
+                target_connection,
+                pages=disk_space.STEP_BYTES // page_size,
+                progress=lambda _status, pages_left, _total: require_space(pages_left),
+            )
+            target_connection.execute("PRAGMA journal_mode = DELETE")
 
 
 @contextlib.contextmanager

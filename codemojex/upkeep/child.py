@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import errno
 import json
 import os
 import select
-import shutil
 import signal
 import sys
 import threading
@@ -19,10 +19,9 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import cast
 
+from codemojex.store import disk_space
+from codemojex.store.disk_space import RESERVE_BYTES
 from codemojex.store.errors import StoreError
-
-RESERVE_BYTES = 256 * 2**20
-"""The disk space that a child must leave free for the database and the logs."""
 
 _WATCH_INTERVAL_S = 0.05
 _TIMEOUT_HOURS = 12
@@ -35,12 +34,12 @@ class WorkFailed(Exception):
 
 def require_space(folder: Path, size_bytes: int = 0, reserve_bytes: int = RESERVE_BYTES) -> None:
     """Raise `WorkFailed` unless writing ``size_bytes`` to ``folder`` leaves the reserve free."""
-    free_bytes, needed_bytes = shutil.disk_usage(folder).free, size_bytes + reserve_bytes
-    if free_bytes < needed_bytes:
-        raise WorkFailed(
-            f"The disk of {folder} has {free_bytes / 1e6:,.0f} MB free, and at least {needed_bytes / 1e6:,.0f} MB are "
-            "needed. Free some space, lower BACKUPS_KEPT or move BACKUP_DIR to another disk."
-        )
+    try:
+        disk_space.require_space(folder, size_bytes, reserve_bytes)
+    except OSError as error:
+        if error.errno != errno.ENOSPC:
+            raise
+        raise WorkFailed(f"Cannot write to {folder}: {error.strerror}, or lower BACKUPS_KEPT.") from None
 
 
 async def run(

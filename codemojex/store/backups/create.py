@@ -9,7 +9,7 @@ from typing import Literal
 
 from sqlalchemy import URL
 
-from codemojex.store import revision, sqlite
+from codemojex.store import disk_space, revision, sqlite
 from codemojex.store.backups import access, checksum, pg_archives, sqlite_files, tables
 from codemojex.store.backups.errors import BadBackup, ClientProgramError
 from codemojex.store.backups.staging import staged_file
@@ -32,7 +32,7 @@ class Backup:
 def back_up(url: str, file: Path, *, replace: bool = False, require_pg_dump: bool = True) -> Backup:
     """Write a snapshot of the database to ``file`` without blocking other clients.
 
-    The file's folder is created if its parent exists.
+    The file's folder is created if its parent exists. The backup fails rather than use its disk's reserve.
 
     Args:
         replace: overwrite an earlier backup or an empty file, once the new backup is complete and checked.
@@ -79,7 +79,7 @@ def _write(source: URL, file: Path, *, use_pg_dump: bool) -> Backup:
                 sqlite.copy(str(path), str(temp_file))
             elif not use_pg_dump:
                 with sqlite.writing_to(str(file)), access.transaction(access.sqlite_url(temp_file)) as target:
-                    transfer(tx, target, source_revision)
+                    transfer(tx, target, source_revision, lambda *_: disk_space.require_step(temp_file))
         if use_pg_dump:
             pg_archives.dump(source, names, temp_file)
             pg_archives.validate(temp_file)

@@ -11,7 +11,7 @@ import re
 import shutil
 import subprocess
 from collections.abc import Generator, Iterable
-from contextlib import closing
+from contextlib import closing, suppress
 from itertools import takewhile
 from pathlib import Path
 from tempfile import TemporaryFile
@@ -20,9 +20,11 @@ import psycopg
 from psycopg.conninfo import make_conninfo
 from sqlalchemy import URL
 
+from codemojex.store import disk_space
 from codemojex.store.backups.errors import ClientProgramError, DamagedBackup
 from codemojex.store.version_table import Stamp
 
+_SPACE_CHECK_INTERVAL_S = 0.05
 _COPY_PATTERN = re.compile(rb"COPY \S+ .*FROM stdin;\n")
 _COPY_REVISION_PATTERN = re.compile(rb"COPY \S*\balembic_version .*FROM stdin;\n")
 _NULL = "\\N"
@@ -42,7 +44,12 @@ def is_archive(header: bytes) -> bool:
 
 
 def dump(url: URL, names: Iterable[str], file: Path) -> None:
-    """Write tables to an archive. Never call this through a pooler: pg_dump changes session settings."""
+    """Write tables to an archive. Never call this through a pooler: pg_dump changes session settings.
+
+    Raises:
+        ClientProgramError: pg_dump is missing or has failed.
+        OSError: the archive would use its disk's reserve.
+    """
     _, parameters = url.get_dialect()().create_connect_args(url)
     environment = dict(os.environ)
     if password := parameters.pop("password", None):
@@ -54,9 +61,18 @@ def dump(url: URL, names: Iterable[str], file: Path) -> None:
         f"--dbname={make_conninfo(**parameters)}",
         f"--file={file}",
     ]
-    result = subprocess.run(command, env=environment, capture_output=True, check=False)
-    if result.returncode:
-        reason = _failure_reason(result.stderr, result.returncode)
+    errors = None
+    disk_space.require_step(file)
+    with subprocess.Popen(command, env=environment, stderr=subprocess.PIPE) as process:
+        try:
+            while errors is None:
+                with suppress(subprocess.TimeoutExpired):
+                    _, errors = process.communicate(timeout=_SPACE_CHECK_INTERVAL_S)
+                disk_space.require_step(file)
+        finally:
+            process.kill()
+    if process.returncode:
+        reason = _failure_reason(errors, process.returncode)
         fix = " Install client programs as new as the server." if "version mismatch" in reason else ""
         raise ClientProgramError(f"The backup failed ({reason}).{fix}")
 

@@ -1,0 +1,30 @@
+"""The disk space that every copy of the database leaves free, so that the running game can still write."""
+
+from __future__ import annotations
+
+import errno
+import shutil
+from pathlib import Path
+
+RESERVE_BYTES = 256 * 2**20
+"""The space that stays free for the database and the logs."""
+
+STEP_BYTES = 8 * 2**20
+"""About the most that a copy writes between two checks of the disk."""
+
+
+def require_space(folder: Path, size_bytes: int = 0, reserve_bytes: int = RESERVE_BYTES) -> None:
+    """Raise the `OSError` of a full disk unless writing ``size_bytes`` to ``folder`` leaves the reserve free."""
+    free_bytes, needed_bytes = shutil.disk_usage(folder).free, size_bytes + reserve_bytes
+    if free_bytes < needed_bytes:
+        raise OSError(
+            errno.ENOSPC,
+            f"The disk has {free_bytes / 1e6:,.0f} MB free, and a backup needs at least {needed_bytes / 1e6:,.0f} MB, "
+            f"because it leaves {reserve_bytes / 1e6:,.0f} MB for the game. Free some space, or use another disk",
+            str(folder),
+        )
+
+
+def require_step(file: Path) -> None:
+    """Call `require_space` for the next part of a file whose final size is unknown."""
+    require_space(file.parent, STEP_BYTES)
