@@ -118,7 +118,7 @@ def _deploy(
 
 
 def _confirm(plan: Plan, yes: bool) -> None:
-    if (change := plan.database) and change.is_shared and change.old_revision != change.new_revision:
+    if (change := plan.database) and change.is_shared and change.backup_file:
         verb, command = "Migrate", command_line("db", "upgrade")
         if change.downgrades:
             verb, command = "Downgrade", command_line("db", "downgrade", "--to", plan.switch.target.version)

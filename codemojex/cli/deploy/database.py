@@ -20,18 +20,18 @@ from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION
 
 @dataclass(frozen=True, slots=True)
 class DatabaseChange:
-    """A backup, and the change of schema that follows it, if any.
+    """A change of the schema after a backup, or one that `db upgrade` has made and a failed start would undo.
 
     Attributes:
         undo_revision: the revision to downgrade to if the service returns to its fallback.
-        backup_file: the rotation of daily backups never deletes it.
+        backup_file: None if the schema stays as it is. The rotation of daily backups never deletes the file.
         is_shared: the database is on a server, which other machines may also use.
     """
 
     old_revision: str
     new_revision: str
     undo_revision: str | None
-    backup_file: Path
+    backup_file: Path | None
     is_shared: bool
 
     @property
@@ -46,9 +46,9 @@ class DatabaseChange:
 
 
 def plan_database_change(
-    settings: Settings, switch: Switch, old_revision: str | None, deployed_version: str | None
+    settings: Settings, switch: Switch, old_revision: str | None
 ) -> DatabaseChange | None:
-    """Return the change, or None if neither the schema nor the service's version changes.
+    """Return the change, or None if the schema stays as it is, even if the service does not start.
 
     Raises:
         CommandError: the database is another bot's, or a rollback needs the service to be stopped.
@@ -59,8 +59,7 @@ def plan_database_change(
     target, fallback = switch.target, None if switch.is_rollback else switch.fallback
     new_revision = (min if switch.is_rollback else max)(old_revision, target.revision)
     undo_revision = fallback.revision if fallback and fallback.revision < new_revision else None
-    is_new_version = not switch.is_rollback and deployed_version not in (None, target.version)
-    if old_revision == new_revision and not (undo_revision or is_new_version):
+    if old_revision == new_revision and not undo_revision:
         return None
     owner = runtime.run(lambda: read_database_usage(settings.store_url)).bot_id
     if owner not in (None, settings.bot_id):
@@ -77,12 +76,16 @@ def plan_database_change(
         )
     else:
         revision.check_downgrade(settings.store_url, to=new_revision, force=False)
-    folder = settings.backup_folder
-    if folder is None or not folder.is_dir():  # its disk may be missing
-        folder = settings.home.absolute()
-    backup_file = folder / f"before-{target.version}-{datetime.now(UTC):%Y%m%dT%H%M%S.%f}.backup"
+    backup_file = None if old_revision == new_revision else _backup_file(settings, target.version)
     # A failed upgrade may delete what its own migration adds, but no data that the database has now.
     if undo_revision and (old_revision > target.revision or losses(old_revision, undo_revision)):
         undo_revision = None
     is_shared = database_url(settings.store_url).get_backend_name() != "sqlite"
     return DatabaseChange(old_revision, new_revision, undo_revision, backup_file, is_shared)
+
+
+def _backup_file(settings: Settings, version: str) -> Path:
+    folder = settings.backup_folder
+    if folder is None or not folder.is_dir():  # its disk may be missing
+        folder = settings.home.absolute()
+    return folder / f"before-{version}-{datetime.now(UTC):%Y%m%dT%H%M%S.%f}.backup"

@@ -152,8 +152,9 @@ class Installation:
             self._machine.run("chown", f"{account}:", file)
 
     def _back_up(self, change: DatabaseChange) -> None:
-        echo(f"Backing up the database to {change.backup_file} …")
-        backups.back_up(self._plan.settings.store_url, change.backup_file, require_pg_dump=False)
+        if change.backup_file:
+            echo(f"Backing up the database to {change.backup_file} …")
+            backups.back_up(self._plan.settings.store_url, change.backup_file, require_pg_dump=False)
 
     def _migrate(self, change: DatabaseChange) -> None:
         settings = self._plan.settings
@@ -170,9 +171,8 @@ class Installation:
         is_switched_back = not self._undo_errors and self._machine.read(plan.unit_file) == plan.fallback_unit
         if not (fallback and change.undo_revision and is_switched_back):
             advice = f" Run `{command_line('deploy')}` again, or with --rollback." if fallback else ""
-            raise CommandError(
-                f"The database stays at revision {current_revision}; its backup is {change.backup_file}.{advice}"
-            )
+            backup = f"; its backup is {change.backup_file}" if change.backup_file else ""
+            raise CommandError(f"The database stays at revision {current_revision}{backup}.{advice}")
         self._downgrade(fallback)
 
     def _downgrade(self, build: Build) -> None:

@@ -21,7 +21,6 @@ from codemojex.cli.deploy.sandbox import Sandbox, design_sandbox
 from codemojex.cli.deploy.service import service_names
 from codemojex.cli.deploy.switch import Switch, plan_rollback, plan_switch
 from codemojex.cli.deploy.unit import (
-    deployed_version,
     is_unit_of,
     is_written_by_deploy,
     read_builds,
@@ -99,7 +98,7 @@ def make_plan(
     if machine.root is None:
         schema = revision.revision_at(current.store_url)
         switch = plan_rollback(old_unit, state, schema, to) if rollback else plan_switch(old_unit, state)
-        database = plan_database_change(current, switch, schema, deployed_version(old_unit))
+        database = plan_database_change(current, switch, schema)
         if not rollback:  # these checks belong to the build that a rollback leaves
             bot.require_working_bot(current, will_migrate=database is not None and database.migrates)
         _require_no_other_process(current, machine, service)

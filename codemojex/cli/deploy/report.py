@@ -86,7 +86,7 @@ def _describe_switch(plan: Plan) -> Iterator[str]:
         yield f"- Keep the service on {switch.target}, which it runs already."
     elif switch.fallback or switch.is_rollback:
         yield f"- Switch the service to {switch.target}."
-    if change:
+    if change and change.backup_file:
         yield f"- Back up the database to {change.backup_file}"
     if change and change.migrates:
         yield f"- Migrate the database from revision {change.old_revision} to {change.new_revision}."
@@ -104,7 +104,7 @@ def _describe_earlier_builds(build: Build) -> Iterator[str]:
         for each in earlier_builds:
             yield f"    {command_line('deploy', '--rollback', '--to', each.folder)}  # {each.label}"
     else:
-        yield "No earlier build is left. To add one with `make install`, see docs/operating/upgrade.md."
+        yield "No earlier build is left. To add one with `make install`, see docs/reference/operations.md."
 
 
 def _describe_downgrade(verb: str, current_revision: str, target_revision: str) -> Iterator[str]:

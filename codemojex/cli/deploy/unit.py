@@ -24,8 +24,6 @@ _REPLACED_LINES = re.compile(
 )
 _OWNER_LINE = re.compile(r"^# Written by `codemojex deploy` for bot ([0-9]+)\.", re.MULTILINE)
 _SETTINGS_FILE_LINE = re.compile(r"^# Settings: (.+)$", re.MULTILINE)
-_VERSION_LINE = re.compile(r"^# Version: (\S+)$", re.MULTILINE)
-_VERSION_WITHOUT_LINE = "0.3.0"
 _PROGRAM_LINE = re.compile(r'^ExecStart="?((?<=")[^"]+|\S+)', re.MULTILINE)
 _PREVIOUS_LINE = re.compile(r"^# Previous build: (.+)$", re.MULTILINE)
 _TRIAL_LINE = "# `deploy` has not yet seen this build start.\n"
@@ -122,13 +120,6 @@ def reads_settings_from(text: str, file: Path) -> bool:
 def is_written_by_deploy(text: str) -> bool:
     """Return whether `deploy` wrote a unit, for any bot."""
     return _OWNER_LINE.search(text) is not None
-
-
-def deployed_version(text: str) -> str | None:
-    """Return the version whose `deploy` wrote a unit, or None if it has another author."""
-    if not is_written_by_deploy(text):
-        return None
-    return line[1] if (line := _VERSION_LINE.search(text)) else _VERSION_WITHOUT_LINE
 
 
 def runs_in(text: str, folder: Path) -> bool:

@@ -19,6 +19,7 @@ from codemojex.cli.deploy.build import Build
 from codemojex.cli.deploy.caddy import CADDYFILE
 from codemojex.cli.deploy.machine import CommandFailed
 from codemojex.store import backups, deployment, heartbeats, revision
+from codemojex.store.disk_space import RESERVE_BYTES
 from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION, OLDEST_COMPATIBLE_VERSION
 from tests.cli.deploy.conftest import PUBLIC, UNIT
 from tests.cli.deploy.upgrades import NEW, NEXT, OLD
@@ -71,12 +72,37 @@ def test_an_upgrade_makes_one_copy_migrates_beside_the_old_build_and_restarts_on
     assert service.copies == [backup]
 
 
-def test_a_new_version_without_a_migration_is_backed_up_even_if_the_backup_disk_is_missing(deploy_old):
+def test_a_new_version_without_a_migration_makes_no_copy_and_deletes_none(deploy_old):
     service = deploy_old(build=replace(OLD, revision=NEW.revision))
+    (earlier_copy := service.server.folder / "data/backups/before-0.8.0.backup").touch()
+
+    assert "Back" not in service.deploy("--yes")
+    assert "Back" not in service.deploy("--yes", "--rollback")
+    assert service.copies == [earlier_copy]
+
+
+def test_a_database_that_db_upgrade_has_migrated_is_not_copied_again(service):
+    revision.upgrade(service.url)
+    copies = service.copies
+
+    service.deploy("--yes")
+
+    assert (service.runs(NEW), service.copies) == (True, copies)
+
+
+def test_a_migration_is_backed_up_even_if_the_backup_disk_is_missing(service):
     (service.server.folder / "data/backups").rmdir()
 
-    assert "Migrate" not in service.deploy("--yes")
+    service.deploy("--yes")
+
     assert [file.parent for file in service.copies] == [service.server.folder / "data"]
+
+
+def test_nothing_changes_if_the_backup_would_use_the_disks_reserve(service, monkeypatch):
+    monkeypatch.setattr("shutil.disk_usage", lambda _: SimpleNamespace(free=RESERVE_BYTES))
+
+    assert "MB free" in service.deploy("--yes", code=1)
+    assert (service.runs(OLD), service.copies) == (True, [])
 
 
 def test_nothing_changes_if_the_backup_fails(service, monkeypatch):
