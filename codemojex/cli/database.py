@@ -27,15 +27,32 @@ BackupFile = Annotated[Path, typer.Argument(metavar="FILE", help="The backup fil
 
 
 @db.command("upgrade")
-def db_upgrade(as_json: Json = False) -> None:
-    """Create the schema, or bring it up to date. Safe to run again."""
+def db_upgrade(
+    as_json: Json = False,
+    new_game: Annotated[
+        bool,
+        typer.Option(
+            "--new-game", help="Start afresh in an empty database, and never delete the old game's backups."
+        ),
+    ] = False,
+) -> None:
+    """Create the schema, or bring it up to date. Safe to run again.
+
+    If the database is missing or empty although this bot has daily backups, restore one or add --new-game.
+    """
     settings = load_admin_settings()
+    from codemojex.process import lost_database
     from codemojex.store import revision
 
     if settings.database_url is None:
         settings.make_home()
-    message = revision.upgrade(settings.store_url, settings.daily_tz)
-    _print_result(settings, as_json, [message], {"revision": revision.revision_at(settings.store_url)})
+    lines = []
+    if new_game and (folder := runtime.run(lambda: lost_database.allow_new_game(settings))):
+        lines.append(f"The old game's backups stay in {folder} until you delete them.")
+    elif revision.is_new(settings.store_url):
+        runtime.run(lambda: lost_database.require_database(settings))
+    lines.insert(0, revision.upgrade(settings.store_url, settings.daily_tz))
+    _print_result(settings, as_json, lines, {"revision": revision.revision_at(settings.store_url)})
 
 
 @db.command("downgrade")

@@ -273,7 +273,7 @@ def _run(*, upgrade: bool = False, set_up: bool = False, **roles: bool) -> None:
     upgrade = upgrade and settings.database_url is None  # never auto-upgrade a database that may be shared
     if set_up:
         settings = setup.turn_on_backups(settings)
-    # If the bot ran before, an empty database means lost data, and a new game would rotate the good backups away.
+    # If the bot ran before, an empty database means lost data, even if this folder has no backup of it.
     create = set_up and not setup.has_backup_catalog(settings)
     runtime.run(lambda: run(settings, Roles(**roles), upgrade=upgrade, create=create))
 

@@ -71,6 +71,8 @@ def init(
     """
     from codemojex.cli.doctor.checks import run_checks
     from codemojex.cli.doctor.findings import Level, print_findings
+    from codemojex.cli.doctor.storage import LOST_DATA
+    from codemojex.process.lost_database import find_loss
     from codemojex.store import revision
     from codemojex.store.errors import StoreError
     from codemojex.telemetry.logs import start_logs
@@ -86,10 +88,14 @@ def init(
     start_logs(settings)
     added_values: dict[str, str] = {}
     try:
-        if folder := runtime.run(lambda: _make_separate_home_if_needed(settings)):
+        planned_settings = _with_backups(settings, backup_setting(file, settings))
+        loss = runtime.run(lambda: find_loss(planned_settings))
+        if not loss and (folder := runtime.run(lambda: _make_separate_home_if_needed(settings))):
             settings = settings.model_copy(update={"codemojex_home": folder})
             added_values["CODEMOJEX_HOME"] = str(folder)
         previous_url = runtime.run(lambda: _find_previous_database_url(settings, saved_values))
+        if loss and not previous_url:
+            raise loss
         # Retention stays off if players were left in another database, or it would delete history that is copied later.
         if is_new := not previous_url and revision.is_new(settings.store_url):
             added_values |= _absent(file, _DEFAULT_RETENTION_DAYS)
@@ -113,6 +119,8 @@ def init(
     if is_interactive:
         offer_alerts(settings, file)
     findings = runtime.run(lambda: run_checks(read_settings()))
+    # A loss is expected while the game is still in the previous database. The advice to copy it follows below.
+    findings = [finding for finding in findings if finding.what != LOST_DATA]
     ok = all(finding.level is not Level.FAILED for finding in findings)
     if as_json:
         checks = [asdict(finding) for finding in findings]
@@ -258,7 +266,7 @@ async def _find_previous_database_url(settings: Settings, saved_values: Mapping[
 
 def backup_setting(file: EnvFile, settings: Settings) -> dict[str, str]:
     """Return the setting that turns on daily backups, or nothing if BACKUP_DIR is present."""
-    return _absent(file, {"BACKUP_DIR": str(settings.home.absolute() / "backups")})
+    return _absent(file, {"BACKUP_DIR": str(settings.default_backup_folder)})
 
 
 def turn_on_backups(settings: Settings) -> Settings:
@@ -269,12 +277,17 @@ def turn_on_backups(settings: Settings) -> Settings:
         file = _open_settings_file()
         if values := backup_setting(file, settings):
             file.update(values)
-            return settings.model_copy(update={"backup_dir": Path(values["BACKUP_DIR"])})
+            return _with_backups(settings, values)
     except (EnvFileError, BadSettings) as error:
         log.warning(
             "daily backups are off; set BACKUP_DIR", event_key="startup.backups_off", error=str(error)
         )
     return settings
+
+
+def _with_backups(settings: Settings, values: Mapping[str, str]) -> Settings:
+    """Apply the result of `backup_setting`."""
+    return settings.model_copy(update={"backup_dir": Path(values["BACKUP_DIR"])}) if values else settings
 
 
 def has_backup_catalog(settings: Settings) -> bool:

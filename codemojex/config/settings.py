@@ -401,6 +401,11 @@ class Settings(BaseSettings):
         return None if self.backup_dir is None else self.backup_dir.expanduser().absolute()
 
     @property
+    def default_backup_folder(self) -> Path:
+        """The BACKUP_DIR that `init`, `deploy` and `up --setup` write if there is none."""
+        return self.home.absolute() / "backups"
+
+    @property
     def webhook_address(self) -> tuple[str, int]:
         """Host and port of WEBHOOK_LISTEN."""
         return _host_and_port(self.webhook_listen)

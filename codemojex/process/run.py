@@ -19,6 +19,7 @@ from codemojex.config.settings import BadSettings, Settings
 from codemojex.monitoring.alerts.alerter import Alerter
 from codemojex.process.alerts import make_alerter, run_with_alerts
 from codemojex.process.connections import Connections, open_connections
+from codemojex.process.lost_database import require_database
 from codemojex.process.queue_guard import open_guarded_connections
 from codemojex.process.supervisor import Part, Supervisor
 from codemojex.process.watchdog import systemd_watchdog
@@ -130,6 +131,8 @@ async def _run_once(
             listener = await stack.enter_async_context(
                 serve_ops_endpoints(settings, settings.ops_address, stopping)
             )
+        if not overrides.simulated:
+            await require_database(settings)
         if upgrade or (create and await asyncio.to_thread(revision.is_new, settings.store_url)):
             log.info(
                 "schema checked",

@@ -46,6 +46,8 @@ class Scenario:
             self.restart_and_survive_a_kill,
             self.turn_on_alerts,
             self.restore_the_daily_backup,
+            self.lose_the_database,
+            self.lose_the_data_volume_but_not_the_backups,
             self.copy_the_example_settings,
             self.use_the_compose_files,
             self.upgrade_from_the_previous_release,
@@ -86,6 +88,35 @@ class Scenario:
             async with container.running():
                 await self._guess()
         assert self._guesses_by_game() == [2]
+
+    async def lose_the_database(self) -> None:
+        (backup,) = self._volume.glob("backups/*.backup")
+        for file in self._volume.glob("codemojex.sqlite3*"):
+            file.unlink()
+        with self._container() as container:
+            assert f"restore /data/backups/{backup.name}" in await container.run(status=1)
+            await container.run("db", "upgrade", "--new-game")
+            async with container.running():
+                await self._begin_game()
+        assert (self._guesses_by_game(), backup.exists()) == ([1], True)
+
+    async def lose_the_data_volume_but_not_the_backups(self) -> None:
+        """The home folder stands for a volume that is not mounted, or a hosted database for one that was reset."""
+        with temporary_server() as url, temporary_server() as empty_url:
+            for before, after in (
+                ({"CODEMOJEX_HOME": "/data/mounted"}, {"CODEMOJEX_HOME": "/data/unmounted"}),
+                ({"DATABASE_URL": str(url)}, {"DATABASE_URL": str(empty_url)}),
+            ):
+                self._use_empty_volume()
+                with self._container(BACKUP_DIR="/data/backups", **before) as container:
+                    async with container.running():
+                        await self._begin_game()
+                        await self._wait_for_backup()
+                with self._container(BACKUP_DIR="/data/backups", **after) as container:
+                    advice = re.search("`codemojex (restore /.*?)`", await container.run(status=1))[1]
+                    await container.run(*advice.split())
+                    async with container.running():
+                        await self._guess()
 
     async def copy_the_example_settings(self) -> None:
         """Pass each line as a variable, as `docker run --env-file` and a platform's dashboard do."""

@@ -20,13 +20,14 @@ OTHER_PROGRAMS = {
     "needs a service": "journalctl docker kubectl createdb psql",
     "uses the network": "ssh curl git cloudflared",
     "installs or builds; see tests/install": "make pip pipx uv python python3",
-    "only shows or edits text": "cat echo export grep head less ls nano tail",
+    "only shows or edits text": "cat chmod echo export grep head less ls nano tail",
 }
 """The programs that the manual may use and that are not run, by reason."""
 
 NOT_RUN = {
     r"deploy .*--domain": "needs a domain and Caddy; see tests/install",
     r"deploy .*--rollback": "needs an upgraded service; see tests/systemd",
+    r"db upgrade .*--new-game": "needs a lost database; see its own tests",
     r"doctor .*--live": "needs an operator's chat; see its own tests",
     r"alerts\b": "waits for a tap in the operator's chat; see its own tests",
     r"swarm\b": "is a load test; see tests/swarm",

@@ -13,6 +13,7 @@ from sqlalchemy import inspect
 from codemojex.cli.deploy.sandbox import SYSTEM_ACCOUNT, account_name
 from codemojex.cli.doctor.checks import run_checks
 from codemojex.cli.doctor.findings import Level
+from codemojex.cli.doctor.storage import LOST_DATA
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
@@ -24,7 +25,7 @@ from codemojex.store.heartbeats import Heartbeat, Role
 from emq.embedded.folder import MAX_SOCKET_PATH_BYTES
 
 # The doctor's checks that a service cannot start without. Deploying may be the fix for the others.
-_PREREQUISITES = ("database", "integrity", "owner", "queue", "queue owner", "telegram")
+_PREREQUISITES = (LOST_DATA, "database", "integrity", "owner", "queue", "queue owner", "telegram")
 _HARMLESS_DIFFERENCES = ("log_level", "log_format", "codemojex_home")
 
 

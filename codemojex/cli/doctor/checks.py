@@ -20,7 +20,7 @@ from codemojex.cli.doctor.distance import distance_finding, measure_round_trip_m
 from codemojex.cli.doctor.findings import Finding, Level, blame_full_disk
 from codemojex.cli.doctor.machine import check_files, check_public_addresses
 from codemojex.cli.doctor.miniapp import check_miniapp, main_app_findings
-from codemojex.cli.doctor.storage import check_data, check_previous_database
+from codemojex.cli.doctor.storage import check_data, check_lost_data, check_previous_database
 from codemojex.cli.doctor.support import check_queue_version, check_support
 from codemojex.cli.doctor.system import system_finding
 from codemojex.config.advice import OTHER_BOT_ADVICE
@@ -72,6 +72,7 @@ async def examine(
         check_support,
         _check_env_file,
         check_files,
+        check_lost_data,
         _check_database,
         check_processes,
         partial(_check_queues, earlier=findings if check_processes else None),

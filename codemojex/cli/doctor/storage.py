@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import shlex
 from collections.abc import Sequence
 
@@ -9,6 +10,7 @@ from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.settings import Settings
 from codemojex.monitoring.checks.data import AUDIT_FIX, data_findings
 from codemojex.process.connections import open_database, read_database_usage, run_audit
+from codemojex.process.lost_database import find_loss
 from codemojex.store import deployment
 from codemojex.store.clock import SharedClock
 from codemojex.store.errors import StoreError
@@ -17,6 +19,8 @@ from codemojex.upkeep.daily_check import inspection
 
 # With fewer guesses, the size is mostly that of the empty tables and says nothing about growth.
 _MIN_GUESSES = 1_000
+
+LOST_DATA = "lost data"
 
 
 async def check_data(settings: Settings, *, full: bool) -> list[Finding]:
@@ -65,6 +69,14 @@ def _retention_finding(settings: Settings) -> Finding:
         f"{subject} for {days} days" if days else f"{subject} forever" for subject, days in periods.items()
     )
     return Finding("retention", Level.OK, f"keeping {summary}")
+
+
+async def check_lost_data(settings: Settings) -> list[Finding]:
+    """Report a database that is missing or empty, although this bot has backups of a game."""
+    with contextlib.suppress(StoreError):  # the database check reports one that cannot be read
+        if loss := await find_loss(settings):
+            return [Finding(LOST_DATA, Level.FAILED, str(loss))]
+    return []
 
 
 async def check_previous_database(settings: Settings) -> list[Finding]:

@@ -100,6 +100,15 @@ def catalog_file(folder: Path, bot_id: int | str) -> Path:
     return folder / f".codemojex-{bot_id}.json"
 
 
+def read_catalog(folder: Path, bot_id: int | None) -> Catalog | None:
+    """Read a bot's catalog. A process without a token, such as the console, reads the folder's only catalog."""
+    files = [catalog_file(folder, bot_id)] if bot_id else list(folder.glob(catalog_file(folder, "*").name))
+    catalog = Catalog.read(files[0]) if len(files) == 1 else None
+    if catalog is not None:
+        catalog.drop_missing(folder)
+    return catalog
+
+
 def _size(file: Path) -> int | None:
     try:
         return file.stat().st_size

@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from pathlib import Path
 
 from codemojex.config.settings import Settings
-from codemojex.upkeep.backups.catalog import INTERVAL, Catalog, Failure, catalog_file
+from codemojex.upkeep.backups.catalog import INTERVAL, Failure, read_catalog
 
 # Long enough for a large backup, several retries, or another machine to take over.
 _OVERDUE_AFTER = timedelta(hours=6)
@@ -42,7 +42,7 @@ def read_status(settings: Settings, now: datetime) -> BackupStatus:
     """Return the state of the backups. This never raises, but it blocks on the file system."""
     folder, failure = settings.backup_folder, _read_fallback_failure(settings, now)
     try:
-        catalog = None if folder is None else _read_catalog(folder, settings.bot_id)
+        catalog = None if folder is None else read_catalog(folder, settings.bot_id)
     except OSError as error:
         return BackupStatus(folder, failure=failure, read_error=f"Cannot read {folder}: {error.strerror}.")
     if folder is None or catalog is None:
@@ -80,12 +80,3 @@ def _fallback_file(settings: Settings) -> Path:
     is_subfolder = settings.home.parts[-2:] == ("bots", str(settings.bot_id))
     home = settings.home.parents[1] if is_subfolder else settings.home
     return home / f"backup-failure-{settings.bot_id or 0}.json"
-
-
-def _read_catalog(folder: Path, bot_id: int | None) -> Catalog | None:
-    """Read a bot's catalog. A process without a token, such as the console, reads the folder's only catalog."""
-    files = [catalog_file(folder, bot_id)] if bot_id else list(folder.glob(catalog_file(folder, "*").name))
-    catalog = Catalog.read(files[0]) if len(files) == 1 else None
-    if catalog is not None:
-        catalog.drop_missing(folder)
-    return catalog
