@@ -35,6 +35,13 @@ class _Outage(NamedTuple):
     fix: str
 
 
+_RECREATE_ADVICE = (
+    "If it is empty, have an administrator drop it and run "
+    "`CREATE DATABASE {database} OWNER {user} ENCODING 'UTF8' TEMPLATE template0`"
+)
+# Since PostgreSQL 15, GRANT ALL PRIVILEGES ON DATABASE does not include this right.
+_CANNOT_CREATE_TABLES = _Outage("does not let this user create tables", _RECREATE_ADVICE)
+
 # Keyed by SQLSTATE, or by its class (the first two characters).
 _POSTGRES_OUTAGES = {
     "25006": _Outage(
@@ -49,7 +56,9 @@ _POSTGRES_OUTAGES = {
         "rejected the login", "Check the user and password in DATABASE_URL, and the server's pg_hba.conf"
     ),
     "3D000": _Outage(
-        "does not exist", "Create it (`createdb {database}`), or set DATABASE_URL to one that exists"
+        "does not exist",
+        "Create it (`createdb {database}`) with the options `--owner {user} --encoding UTF8 --template template0`, "
+        "or set DATABASE_URL to one that exists",
     ),
     "40": _Outage("is too busy", "Try again later"),
     "42501": _Outage(
@@ -186,7 +195,27 @@ def describe_outage(error: DBAPIError | OSError, url: URL) -> str:
         state = getattr(getattr(error, "orig", None), "sqlstate", None) or _infer_sqlstate(reason)
         fallback = _POSTGRES_SERVER_ERROR if state else _POSTGRES_UNAVAILABLE
         outage = _POSTGRES_OUTAGES.get(state) or _POSTGRES_OUTAGES.get(state[:2]) or fallback
-    fix = outage.fix.replace("{database}", url.database or "")
+        if state == "42501" and (getattr(error, "statement", None) or "").lstrip().startswith("CREATE TABLE"):
+            outage = _CANNOT_CREATE_TABLES
+    return _describe(outage, url, reason)
+
+
+def describe_wrong_encoding(url: URL, server_encoding: str, client_encoding: str) -> str:
+    """Describe a PostgreSQL connection that cannot carry emojis, and the fix."""
+    if server_encoding == "UTF8":
+        fix = "Add the option client_encoding=utf8 to DATABASE_URL"
+        return _describe(_Outage("needs a connection in UTF8", fix), url, f"this one uses {client_encoding}")
+    fix = _RECREATE_ADVICE
+    if server_encoding == "SQL_ASCII":
+        fix += ". If it holds a game already, add the option client_encoding=utf8 to DATABASE_URL instead"
+    return _describe(_Outage("must have the encoding UTF8", fix), url, f"its encoding is {server_encoding}")
+
+
+def _describe(outage: _Outage, url: URL, reason: str) -> str:
+    database, user = url.database or "", url.username or "USER_NAME"
+    if url.get_backend_name() != "sqlite":
+        database, user = map(url.get_dialect()().identifier_preparer.quote, (database, user))
+    fix = outage.fix.format(database=database, user=user)
     return f"The database at {display_url(url)} {outage.problem}. {fix} ({reason})."
 
 

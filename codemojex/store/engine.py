@@ -43,6 +43,7 @@ from codemojex.store.errors import (
 )
 from codemojex.store.prepared import PreparingConnection
 from codemojex.store.sqlite import FileReplacementDetector, begin, prepare, run_in_thread
+from codemojex.store.stalled_sessions import StalledSessions
 from codemojex.store.urls import database_url, display_url
 from codemojex.store.wal import WriteAheadLog
 
@@ -163,6 +164,7 @@ class Store:
         # separate processes, does not serve waiters in order.
         self._write_lock: asyncio.Lock | None = asyncio.Lock() if self._is_sqlite else None
         self._engine = _build_engine(url, connections)
+        self._stalled_sessions = StalledSessions(self.read)
         self._files = FileReplacementDetector(url.database or "") if self._is_sqlite else None
         self._log = WriteAheadLog(self.file, self._write_lock) if self.file and self._write_lock else None
         if self._files:
@@ -234,6 +236,7 @@ class Store:
 
     async def aclose(self) -> None:
         """Close every connection. The store can be used again; it then opens new ones."""
+        await self._stalled_sessions.aclose()
         await greenlet_spawn(self._engine.dispose)
         if self._files:
             self._files.closed()
@@ -267,6 +270,10 @@ class Store:
             with (Connection if mode.long else PreparingConnection)(self._engine) as tx:
                 try:
                     return self._commit(fn, tx, mode, requested_at)
+                except Exception as error:
+                    if is_locked(error) or is_locked(error.__cause__ or error):  # `fn` may have wrapped it
+                        self._stalled_sessions.watch()
+                    raise
                 finally:
                     if self._engine.pool is not pool:
                         tx.invalidate()  # the store was closed, so the old pool would leak this connection
@@ -379,4 +386,4 @@ def _build_engine(url: URL, connections: int) -> Engine:
 
     engine = create_async_engine(url, async_creator=lambda: connect(engine), **options).sync_engine
     event.listen(engine, "connect", postgres.prepare)
-    return engine
+    return postgres.require_unicode(engine)

@@ -8,15 +8,21 @@ from collections.abc import Iterator
 from contextvars import ContextVar
 from typing import Any
 
-from sqlalchemy import Connection
+from sqlalchemy import Connection, Engine, event
+
+from codemojex.store.driver_errors import describe_wrong_encoding
+from codemojex.store.errors import StoreDown
 
 # How long a transaction may be idle before the server ends it. A short limit is safe because our transactions wait only
 # for the database. Job leases should be longer than this.
-_IDLE_TIMEOUT_MS = 5_000
+IDLE_TIMEOUT_MS = 5_000
 
 # How long a statement waits for a lock before its transaction is retried. This is longer than PostgreSQL's deadlock
 # detection, but short enough that a forgotten psql session delays only the work that needs its locks.
 LOCK_TIMEOUT_S = 2.0
+
+# An arbitrary advisory lock key that other programs are unlikely to use.
+MIGRATION_LOCK_KEY = 0x636F_6465_6D6F_6A78
 
 RESPONSE_TIMEOUT_S = 30.0
 # For transactions that read many rows.
@@ -54,7 +60,7 @@ def response_timeout(*, long: bool) -> Iterator[None]:
 # block every worker that needs its rows. Commits wait for the disk even if the server's default says otherwise, because
 # Telegram forgets an update once it is acknowledged. Only DATABASE_URL can turn that off, as the tests do.
 _SETTINGS_SQL = f"""
-SELECT set_config('idle_in_transaction_session_timeout', '{_IDLE_TIMEOUT_MS}', {{local}}),
+SELECT set_config('idle_in_transaction_session_timeout', '{IDLE_TIMEOUT_MS}', {{local}}),
        set_config('lock_timeout', '{round(LOCK_TIMEOUT_S * 1_000)}', {{local}}),
        (SELECT set_config(name, 'on', {{local}}) FROM pg_settings
         WHERE name = 'synchronous_commit' AND setting = 'off' AND source <> 'client')
@@ -79,6 +85,26 @@ PLAN_MAX_AGE_S = 5.0
 _MAX_PREPARED_STATEMENTS = 200  # per connection
 
 _POOLED_KEY, _PLANNED_AT_KEY = "codemojex_pooled", "codemojex_planned_at"
+
+
+def require_unicode(engine: Engine) -> Engine:
+    """Make ``engine`` raise `StoreDown` for a connection that cannot store emojis, and return it.
+
+    A SQL_ASCII database stores any bytes, so it works if the operator has set the client's encoding to UTF8.
+    """
+
+    def check(connection: Any, record: Any) -> None:
+        status = record.driver_connection.pgconn.parameter_status
+        server, client = (
+            (status(name) or b"UTF8").decode() for name in (b"server_encoding", b"client_encoding")
+        )
+        if client != "UTF8" or server not in ("UTF8", "SQL_ASCII"):
+            connection.close()  # the pool does not close a connection that could not be set up
+            raise StoreDown(describe_wrong_encoding(engine.url, server, client))
+
+    # This must precede SQLAlchemy's own first query, which fails with a TypeError on SQL_ASCII.
+    event.listen(engine, "connect", check, insert=True)
+    return engine
 
 
 def prepare(connection: Any, record: Any) -> None:

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from sqlalchemy import URL, Connection, Engine, create_engine, event, inspect, text
 from sqlalchemy.exc import DBAPIError
 
-from codemojex.store import old_processes, version_table
+from codemojex.store import old_processes, postgres, version_table
 from codemojex.store.deployment import has_deleted_games
 from codemojex.store.engine import Store, translate_error
 from codemojex.store.errors import SchemaAhead, SchemaBehind, SchemaError, SchemaMissing, StoreDown, TryAgain
@@ -86,9 +86,6 @@ _CREATE_OR_RESTORE_ADVICE = (
     f"{_UPGRADE_ADVICE} for a new installation, "
     "or `codemojex restore FILE` to recover lost data from a backup"
 )
-
-# An arbitrary advisory lock key that other programs are unlikely to use.
-_MIGRATION_LOCK_KEY = 0x636F_6465_6D6F_6A78
 
 
 def head() -> str:
@@ -485,14 +482,14 @@ def _lock_migrations(connection: Connection) -> None:
     The lock timeout is short, because players' transactions queue behind any lock that the migration is waiting for.
     """
     if connection.dialect.name == "postgresql":
-        connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": _MIGRATION_LOCK_KEY})
+        connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": postgres.MIGRATION_LOCK_KEY})
         connection.exec_driver_sql(f"SET LOCAL lock_timeout = {_LOCK_TIMEOUT_MS}")
 
 
 def _build_engine(url: URL) -> Engine:
     if url.get_backend_name() != "sqlite":
         # Disable prepared statements, because behind a pooler another client may have prepared one with the same name.
-        return create_engine(url, connect_args={"prepare_threshold": None})
+        return postgres.require_unicode(create_engine(url, connect_args={"prepare_threshold": None}))
     engine = create_engine(url)
     if engine.dialect.name == "sqlite":
         event.listen(engine, "connect", _prepare)

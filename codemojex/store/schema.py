@@ -652,7 +652,7 @@ updates = Table(
     metadata,
     Column("update_id", TelegramId, primary_key=True, autoincrement=False),
     Column("kind", String(64), nullable=False),
-    Column("chat_id", TelegramId),
+    Column("chat_id", TelegramId),  # new messages, and taps in a private chat
     Column("message_id", TelegramId),  # new messages only, because an edit reuses the original's id
     Column("thread_id", TelegramId, nullable=False, default=0, server_default=text("0")),
     Column("outcome", String(16), nullable=False),

@@ -12,6 +12,7 @@ from tests.compat.rolling.fixtures import servers
 from tests.faults import places
 from tests.faults.lengths import WHOLE
 from tests.faults.stage import Stage
+from tests.store.conftest import pooled  # a fixture
 from tests.support.databases import (  # fixtures by import
     database_url,
     empty_postgres_url,

@@ -39,6 +39,10 @@ ADVICE = {
     "daily.ending": "Nothing. `doctor` shows the progress, and a restart loses none of it.",
     "daily_check.failed": "Check free memory and disk space, and run `codemojex audit` yourself.",
     "database.checkpoint_failed": "If it repeats, free disk space, and close other programs that use the database.",
+    "database.stalled_session_ended": "Find out why another of the bot's processes froze. No data was lost.",
+    "database.stalled_session_kept": (
+        "Stop the frozen process, or have an administrator run `SELECT pg_terminate_backend(SESSION)`."
+    ),
     "delay_notice.failed": _DATABASE,
     "delay_notice.sent": f"Enqueueing has failed for three seconds. {_QUEUE}",
     "heartbeat.write_failed": "Check the database. Until then, this process appears as lost.",

@@ -102,6 +102,8 @@ def transaction(url: URL, *, exclusive: bool = False) -> Iterator[Connection]:
         # A server that is busy writing may stop reading for longer than this timeout.
         options.pop("tcp_user_timeout", None)
     engine = create_engine(url, poolclass=NullPool, connect_args=options, hide_parameters=True)
+    if not sqlite_path(url):
+        postgres.require_unicode(engine)
     with translate_driver_errors(url), engine.begin() as tx:
         if tx.dialect.name == "postgresql":
             tx.exec_driver_sql("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
