@@ -84,6 +84,7 @@ class Batch:
         uses_savepoints: give each step a savepoint, and check for duplicates first. If False, a duplicate or a
             failure restarts the transaction, and the retry sets this to True. That is rare, so False is usually faster.
         results: the outcome and effects of each update, by its index.
+        reasons: why each refused update was refused, by its index.
     """
 
     session: Session
@@ -92,6 +93,7 @@ class Batch:
     raws: Sequence[RawUpdate]
     uses_savepoints: bool = True
     results: dict[int, tuple[UpdateOutcome, Effects]] = field(default_factory=dict)
+    reasons: dict[int, str] = field(default_factory=dict)
     _preferences: ChatPreferences | None = None
     # The people and chats whose commands may have changed their preferences since those were read.
     _commanded_keys: set[int] = field(default_factory=set)
@@ -115,7 +117,8 @@ class Batch:
         while remaining_updates:
             remaining_updates = self._run_round(remaining_updates)
         records = [
-            (pending.key, str(self.results[pending.index][0]), pending.reason) for pending in pending_updates
+            (pending.key, str(self.results[pending.index][0]), self.reasons.get(pending.index))
+            for pending in pending_updates
         ]
         run_both(
             self.tx,
@@ -362,6 +365,8 @@ class Batch:
         effects = effects or Effects()
         effects.answers += missing_answers(pending.raw, effects.answers)
         self.results[pending.index] = outcome, effects
+        if pending.refusal is not None:
+            self.reasons[pending.index] = pending.refusal.reason
 
 
 def _sender_ids(pending_updates: Sequence[PendingUpdate]) -> set[int]:

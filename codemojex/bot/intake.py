@@ -12,8 +12,9 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import random
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from datetime import datetime
 from functools import partial
 
@@ -27,7 +28,15 @@ from codemojex.bot.actors import AdminIds
 from codemojex.bot.admins import Admins
 from codemojex.bot.batch import Batch, missing_answers, quarantine
 from codemojex.bot.maintenance import announce_maintenance
-from codemojex.bot.raw_updates import RawUpdate, as_json, date_of, deduplication_key, is_id, ordering_keys
+from codemojex.bot.raw_updates import (
+    RawUpdate,
+    as_json,
+    chat_of,
+    date_of,
+    deduplication_key,
+    is_id,
+    ordering_keys,
+)
 from codemojex.bot.router import Router, UpdateOutcome
 from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.actions.runner import GATE_MAX_AGE_S, Runner
@@ -40,15 +49,15 @@ from codemojex.store.deployment import record_write_check
 from codemojex.store.driver_errors import describe_outage
 from codemojex.store.engine import is_disconnect, is_locked
 from codemojex.store.errors import StoreError, StoreLocked, UncertainCommit
-from codemojex.store.locks import locked_players
+from codemojex.store.locks import lock_player, locked_players
 from codemojex.store.statements import chunks
 from codemojex.telemetry.histogram import Histogram
 from codemojex.telemetry.logs import id_fields, is_tracing
 
 log = structlog.get_logger(__name__)
 
-# An update is quarantined only after this many failures, because database restarts can also make it fail repeatedly.
 _IDLE_RELOAD_DELAY_S = 8.0
+# An update is quarantined only after this many failures, because database restarts can also make it fail repeatedly.
 _MAX_ATTEMPTS = 3
 
 
@@ -95,7 +104,9 @@ class Intake:
                 async with self._lock:
                     await self._refresh_gate()
             self._wakeup.clear()
-            await sleep_unless_stopped(self._stop, GATE_MAX_AGE_S)
+            await asyncio.gather(
+                sleep_unless_stopped(self._stop, GATE_MAX_AGE_S), self._wait_for_held_player()
+            )
             is_waiting = self._gate.closed_at is not None or self._held_player_ids != frozenset()
             if not (is_waiting or self._wakeup.is_set() or self._stop.is_set()):
                 self._is_gate_stale = True
@@ -243,6 +254,21 @@ class Intake:
             )
             self._held_player_ids = (self._held_player_ids or frozenset()) | locked_ids
 
+    async def _wait_for_held_player(self) -> None:
+        """Wait for the lock on one held player's row, while batches continue.
+
+        The store ends a frozen process's session only if it blocks us, and nothing else waits for a held player.
+        """
+
+        def lock(tx: Connection, player_id: int) -> None:
+            with self._raising_lock_timeouts():
+                lock_player(tx, player_id)
+
+        if self._held_player_ids:
+            player_id = random.choice(list(self._held_player_ids))  # their locks may have different holders
+            with contextlib.suppress(_LockTimeout, StoreError):
+                await self._store.transact(partial(lock, player_id=player_id), durable=False)
+
     async def _hold_blocked_updates(self, batch: Sequence[RawUpdate]) -> Sequence[RawUpdate]:
         """Hold the updates of players who already have held updates, to preserve their order. Return the rest."""
         held_player_ids = self._held_player_ids or frozenset()
@@ -306,16 +332,21 @@ class Intake:
         # The flag stays true until this attempt has committed, so that the attempt after a failure uses savepoints.
         uses_savepoints, self._uses_savepoints = self._uses_savepoints, True
         batch = Batch(session, self._router, admins, raws, uses_savepoints)
+        with self._raising_lock_timeouts(), bound_contextvars(**_id_log_fields(raws)):
+            if were_held:
+                updates.release_held(session.tx, [raw["update_id"] for raw in raws])
+            batch.run()
+        return batch
+
+    @contextlib.contextmanager
+    def _raising_lock_timeouts(self) -> Iterator[None]:
+        """Keep the store from retrying after a lock timeout, which would block all updates for another one."""
         try:
-            with bound_contextvars(**_id_log_fields(raws)):
-                if were_held:
-                    updates.release_held(session.tx, [raw["update_id"] for raw in raws])
-                batch.run()
+            yield
         except DBAPIError as error:
-            if is_locked(error):  # retrying would block all updates for another lock timeout
+            if is_locked(error):
                 raise _LockTimeout(describe_outage(error, self._store.url)) from error
             raise
-        return batch
 
 
 class _LockTimeout(Exception):
@@ -327,11 +358,19 @@ def _id_log_fields(raws: Sequence[RawUpdate]) -> dict[str, str]:
 
 
 def _log_outcomes(batch: Sequence[RawUpdate], processed_batch: Batch) -> None:
-    """Log the outcome of each update, with the ids of the guesses and notices it created."""
+    """Log each update's chat and outcome, why it was refused, and the ids of the guesses and notices it created."""
     for index, (outcome, effects) in sorted(processed_batch.results.items()):
         guesses, notices = [job.id for job in effects.guesses], [ref.id for ref in effects.notices]
         log_fields = _id_log_fields([batch[index]]) | id_fields(guess=guesses, notice=notices)
-        log.debug("update committed", event_key="update.committed", outcome=str(outcome), **log_fields)
+        chat_id = chat_of(batch[index]).get("id")
+        log.debug(
+            "update committed",
+            event_key="update.committed",
+            chat=chat_id if is_id(chat_id) else None,
+            outcome=str(outcome),
+            reason=processed_batch.reasons.get(index),
+            **log_fields,
+        )
 
 
 def _player_ids(raws: Sequence[RawUpdate]) -> set[int]:

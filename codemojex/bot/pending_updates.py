@@ -54,11 +54,6 @@ class PendingUpdate:
     charge: Charge | None = None
     refusal: Refusal | None = None
 
-    @property
-    def reason(self) -> str | None:
-        """The stable identifier of the refusal reason; None if the update was not refused."""
-        return None if self.refusal is None else self.refusal.reason
-
 
 def parse_update(index: int, raw: RawUpdate) -> PendingUpdate:
     """Parse the update at ``index`` of a batch, as far as that is possible without python-telegram-bot."""

@@ -44,8 +44,15 @@ def kind_of(raw: RawUpdate) -> str:
 
 
 def deduplication_key(raw: RawUpdate) -> UpdateKey:
-    """Return the key for deduplication: the update id and, for a message, its chat and message id."""
+    """Return the key for deduplication: the update id and, for a message, its chat and message id.
+
+    A tap in a private chat has that chat too, so that an operator can find it. A tap in a group does not, because a
+    group's row counts as proof that the bot is still a member, and its buttons can be pressed after the bot's removal.
+    """
     kind = kind_of(raw)
+    if kind == "callback_query":
+        chat_id = chat_of(raw).get("id")
+        return UpdateKey(raw["update_id"], kind, chat_id if is_id(chat_id) and chat_id > 0 else None)
     message = part(raw, kind) if kind == "message" else {}
     chat_id, message_id = part(message, "chat").get("id"), message.get("message_id")
     # The stored message ids are also used to measure how far a game's card has scrolled up the chat. A pin notice must

@@ -25,8 +25,8 @@ class UpdateKey:
 
     Attributes:
         kind: the type of the update, such as ``message``. It is untrusted text.
-        chat_id, message_id: for messages only. They are needed because Telegram has been seen to deliver one message
-            under two update ids.
+        chat_id, message_id: a message has both, because Telegram has been seen to deliver one message under two update
+            ids. A tap in a private chat has only ``chat_id``.
         thread_id: the message's topic, or 0.
     """
 
