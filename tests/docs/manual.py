@@ -17,6 +17,7 @@ ROOT = Path(__file__).parents[2]
 PAGES = [
     ROOT / "README.md",
     *sorted((ROOT / "docs/operating").rglob("*.md")),
+    ROOT / "docs/reference/operations.md",
     ROOT / "docs/reference/releases.md",
 ]
 PROGRAM = _cached_command(app)

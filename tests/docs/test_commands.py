@@ -208,7 +208,7 @@ async def test_backup_and_restore_recover_a_destroyed_database(operator):
 async def test_open_game_is_won_after_moving_to_a_new_server(operator, telegram):
     old_home, before = operator.home, rows(operator.home)
 
-    await follow(operator, section("Move to a new server"))
+    await follow(operator, section("Restore on a new server"))
     assert operator.home != old_home
     shutil.rmtree(old_home)
 

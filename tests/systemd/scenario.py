@@ -54,7 +54,9 @@ class Scenario:
             self.boot_without_the_backup_disk,
             self.make_a_typo,
             self.deploy_a_broken_commit_of_the_same_version,
+            self.replace_python,
             self.move_to_a_new_server,
+            self.lose_the_database,
             self.undo,
         ]
 
@@ -172,10 +174,40 @@ class Scenario:
         await self.server.run("codemojex deploy --yes", status=1)
         await self._game_goes_on(self._new_build)
 
+    async def replace_python(self) -> None:
+        """A new release of Debian deletes the interpreter that the builds link to."""
+        server = self.server
+        await server.run(
+            "sudo cp /usr/bin/python3 /usr/bin/python-old; git -C /srv/codemojex checkout -q next\n"
+            "make -C /srv/codemojex install PYTHON=/usr/bin/python-old; codemojex deploy --yes\n"
+            "sudo rm /usr/bin/python-old; sudo systemctl restart --no-block codemojex"
+        )
+        await until(lambda: server.service("ExecMainStatus"), holds=lambda status: status == "203")
+
+        self._new_build = await server.install("next")
+        await server.run("codemojex deploy --yes")
+
+        await self._game_goes_on(self._new_build)
+
+    async def lose_the_database(self) -> None:
+        server, folder = self.server, self.server.home / ".local/share/codemojex"
+        [backup] = await until(lambda: list(folder.glob("backups/*.backup")), "there is a daily backup")
+        self._read_alert_count = len(self._operator.messages)
+        await server.run("sudo systemctl stop codemojex; rm ~/.local/share/codemojex/codemojex.sqlite3*")
+
+        assert "db upgrade --new-game" in await server.run("codemojex deploy --yes", status=1)
+        await server.run("sudo systemctl start --no-block codemojex")
+        await self._is_alerted("is missing or empty")
+        assert not (folder / "codemojex.sqlite3").exists()
+
+        await server.run(re.search("`(codemojex restore /.*?)`", self._operator.messages[-1].text)[1])
+        await self._guess_in_the_open_game()
+        assert backup.exists()
+
     async def move_to_a_new_server(self) -> None:
         """Paste the manual's commands. rsync reaches the new server's home folder through a mount instead of SSH."""
         manual = (
-            (ROOT / "docs/operating/backup.md").read_text("utf-8").partition("## Move to a new server")[2]
+            (ROOT / "docs/operating/backup.md").read_text("utf-8").partition("## Restore on a new server")[2]
         )
         on_old_server, on_new_server, *_ = re.findall("```sh\n(.*?)```", manual, re.DOTALL)
         old, new = self.server, Server(self._image, "second", self.server.user)
@@ -183,7 +215,7 @@ class Scenario:
         self.server = new
         await new.prepare()
         build = await new.install("next")
-        await new.run(self._init_command)  # as the installation page says
+        await new.run(self._init_command)  # the manual says to skip this, but it must do no harm
         await new.guest.shut_down()
 
         self.server = old
@@ -194,7 +226,7 @@ class Scenario:
 
         self.server = new
         await new.guest.boot()
-        await new.run("sed -i 's|^BACKUP_DIR=.*|BACKUP_DIR=~/.local/share/codemojex/backups|' .env")
+        await new.run("sed -i /^BACKUP_DIR=/d .env")
         await new.run_in_terminal(on_new_server.replace("deploy ", f"deploy --domain {DOMAIN} "))
         await self._game_goes_on(build)
 

@@ -70,7 +70,7 @@ def plan_rollback(
 def _require_build(python: Path | None) -> Build:
     if python is None or (build := Build.at(python)) is None:
         cause = f"{python} cannot run codemojex" if python else "the service has no earlier build"
-        raise CommandError(f"Cannot roll back: {cause}. See docs/operating/upgrade.md for other ways.")
+        raise CommandError(f"Cannot roll back: {cause}. See docs/reference/operations.md for other ways.")
     return build
 
 
