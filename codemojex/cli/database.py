@@ -46,12 +46,11 @@ def db_upgrade(
 
     if settings.database_url is None:
         settings.make_home()
-    lines = []
-    if new_game and (folder := runtime.run(lambda: lost_database.allow_new_game(settings))):
-        lines.append(f"The old game's backups stay in {folder} until you delete them.")
-    elif revision.is_new(settings.store_url):
+    old_folders = runtime.run(lambda: lost_database.allow_new_game(settings)) if new_game else []
+    if revision.is_new(settings.store_url):
         runtime.run(lambda: lost_database.require_database(settings))
-    lines.insert(0, revision.upgrade(settings.store_url, settings.daily_tz))
+    lines = [revision.upgrade(settings.store_url, settings.daily_tz)]
+    lines += [f"The old game's backups stay in {folder} until you delete them." for folder in old_folders]
     _print_result(settings, as_json, lines, {"revision": revision.revision_at(settings.store_url)})
 
 
@@ -191,8 +190,11 @@ def backup(
     settings = load_admin_settings()
     from rich.filesize import decimal
 
+    from codemojex.process.lost_database import require_database
     from codemojex.store import backups
 
+    if replace and file.exists():  # an empty database must not overwrite a backup of the lost one
+        runtime.run(lambda: require_database(settings))
     with _reporting_unattended_failure(settings):
         result = backups.back_up(settings.store_url, file, replace=replace)
     source = _display_name(settings.store_url)

@@ -33,20 +33,20 @@ async def require_database(settings: Settings) -> None:
 async def find_loss(settings: Settings) -> DatabaseLost | None:
     """Return the error of `require_database`, or None."""
     # The database is read first, so that a bot with its data never waits for the disk of its backups.
-    if _folder(settings) is None or await _is_used(settings):
+    if not _folders(settings) or await _is_used(settings):
         return None
-    if (backup := await asyncio.to_thread(_latest_backup, settings)) is None:
+    if not (backups := await asyncio.to_thread(_latest_backups, settings)):
         return None
     return DatabaseLost(
         f"The database at {display_url(database_url(settings.store_url))} is missing or empty, but this bot has "
-        "backups of a game, so it does not start a new one. If the game is elsewhere, mount its disk or correct "
-        f"DATABASE_URL. To recover it, run `codemojex restore {shlex.quote(str(backup))}`. "
+        "backups of a game. If the game is elsewhere, mount its disk or correct DATABASE_URL. "
+        f"To recover it, run `codemojex restore {shlex.quote(str(backups[0]))}`. "
         "To start afresh and keep the old backups, run `codemojex db upgrade --new-game`."
     )
 
 
-async def allow_new_game(settings: Settings) -> Path | None:
-    """Take this bot's backups out of rotation by deleting their catalog. Return their folder, if it has any.
+async def allow_new_game(settings: Settings) -> list[Path]:
+    """Take this bot's backups out of rotation by deleting their catalogs, and return their folders.
 
     Raises:
         CommandError: the database is in use, or there is no token to identify the bot.
@@ -57,31 +57,31 @@ async def allow_new_game(settings: Settings) -> Path | None:
             f"The database at {display_url(database_url(settings.store_url))} already holds a game, which "
             "--new-game never deletes. Leave out the option, or set DATABASE_URL to an empty database."
         )
-    if (backup := _latest_backup(settings)) is None or settings.bot_id is None:
-        return None
-    catalog_file(backup.parent, settings.bot_id).unlink()
-    return backup.parent
+    folders = [backup.parent for backup in _latest_backups(settings)]
+    for folder in folders:
+        catalog_file(folder, str(settings.bot_id)).unlink(missing_ok=True)
+    return folders
 
 
 async def _is_used(settings: Settings) -> bool:
     return await read_database_usage(settings.store_url) != Usage()
 
 
-def _folder(settings: Settings) -> Path | None:
-    """Return where the backups are. A command that runs without the settings file still finds the default database."""
-    if settings.backup_folder is None and settings.database_url is None:
-        return settings.default_backup_folder
-    return settings.backup_folder
+def _folders(settings: Settings) -> list[Path]:
+    """Return the folders that may hold backups of this database.
+
+    A command that reads the wrong settings file, or none, still finds the default database, so the default folder
+    counts too. Without a token, BACKUP_DIR does not count, because its backups may be another bot's.
+    """
+    configured = settings.backup_folder if settings.bot_id else None
+    default = settings.default_backup_folder if settings.database_url is None else None
+    return list(dict.fromkeys(filter(None, (configured, default))))
 
 
-def _latest_backup(settings: Settings) -> Path | None:
-    folder = _folder(settings)
-    with contextlib.suppress(OSError):  # the game must be able to start without the disk of its backups
-        if (
-            folder
-            and settings.bot_id
-            and (catalog := read_catalog(folder, settings.bot_id))
-            and catalog.backups
-        ):
-            return folder / catalog.backups[-1].name
-    return None
+def _latest_backups(settings: Settings) -> list[Path]:
+    backups = []
+    for folder in _folders(settings):
+        with contextlib.suppress(OSError):  # the game must be able to start without the disk of its backups
+            if (catalog := read_catalog(folder, settings.bot_id)) and catalog.backups:
+                backups.append(folder / catalog.backups[-1].name)
+    return backups

@@ -19,8 +19,8 @@ def require_space(folder: Path, size_bytes: int = 0, reserve_bytes: int = RESERV
     if free_bytes < needed_bytes:
         raise OSError(
             errno.ENOSPC,
-            f"The disk has {free_bytes / 1e6:,.0f} MB free, and a backup needs at least {needed_bytes / 1e6:,.0f} MB, "
-            f"because it leaves {reserve_bytes / 1e6:,.0f} MB for the game. Free some space, or use another disk",
+            f"The disk has {free_bytes / 1e6:,.0f} MB free, and at least {needed_bytes / 1e6:,.0f} MB are needed, "
+            f"because every backup leaves {reserve_bytes / 2**20:,.0f} MiB free. Free some space, or use a larger disk",
             str(folder),
         )
 

@@ -112,7 +112,7 @@ async def test_command_refuses_and_names_a_restore_that_works(bot, how, command)
     output = await bot.run(*command.split(), code=1)
 
     assert revision.is_new(bot.url)
-    assert "db upgrade --new-game" in output
+    assert ("db upgrade --new-game" in output, "for a new installation" in output) == (True, False)
     assert not (bot.home / "bots").exists()
     advice = shlex.split(re.search(r"`codemojex (restore /.*?)`", output)[1])
     assert advice == ["restore", str(backup)]
@@ -129,18 +129,24 @@ async def test_bot_refuses_empty_tables_that_something_else_created(bot):
     await bot.run("db", "upgrade")
 
     assert "codemojex restore" in await bot.run("up", code=1)
+    (earlier_backup := bot.folder / "cron.backup").touch()
+    await bot.run("backup", "--replace", "cron.backup", code=1)
+    assert earlier_backup.read_bytes() == b""
     assert "FAILED lost data" in await bot.run("doctor", "--preflight", code=1)
 
 
 @on_default_database
-@pytest.mark.parametrize("command", ["up", "init"])
-async def test_default_backup_folder_is_checked_if_the_settings_are_lost_too(bot, command):
+@pytest.mark.parametrize(
+    ("command", "variables"),
+    [("up", {}), ("init", {}), ("up", {"BACKUP_DIR": "elsewhere"}), ("db upgrade", {"TELEGRAM_TOKEN": ""})],
+)
+async def test_default_backup_folder_is_checked_without_the_right_settings(bot, command, variables):
     bot.take_daily_backup()
     (bot.home / "queue").mkdir()  # as in a folder from before the file `owner` existed
     bot.lose("deleted")
     (bot.folder / ".env").unlink()
 
-    assert "codemojex restore" in await bot.run(command, code=1)
+    assert "codemojex restore" in await bot.run(*command.split(), code=1, **variables)
     assert (bot.file.exists(), (bot.home / "bots").exists()) == (False, False)
 
 

@@ -98,9 +98,9 @@ async def stays_blocked(url, monkeypatch):
 
 
 @pytest.mark.parametrize("is_pooled", [False, True])
-async def test_only_the_stalled_session_that_blocks_us_is_ended(url, stall, request, is_pooled):
+async def test_stalled_session_that_blocks_us_is_ended(url, stall, request, is_pooled):
     through = request.getfixturevalue("pooled")(url) if is_pooled else url
-    blocker, bystander = await stall(LOCK_ADA, through=through), await stall(LOCK_BO, through=through)
+    blocker = await stall(LOCK_ADA, through=through)
 
     async with aclosing(open_store(through)) as store:
         with capture_logs() as lines:
@@ -108,7 +108,6 @@ async def test_only_the_stalled_session_that_blocks_us_is_ended(url, stall, requ
             ended = await until(lambda: events(lines, "database.stalled_session_ended"))
 
     assert {line["session"] for line in ended} == {blocker}
-    assert session(url, bystander)
 
 
 @pytest.mark.parametrize(
@@ -145,11 +144,15 @@ async def test_games_session_is_ended_if_it_stalls_after_a_pipeline(url, monkeyp
         frozen.close()
 
 
-async def test_operators_open_transaction_is_not_ended(url, monkeypatch):
+async def test_operators_open_transaction_and_a_session_that_blocks_nobody_are_not_ended(
+    url, stall, monkeypatch
+):
+    bystander = await stall(LOCK_BO)
     with psycopg.connect(conninfo(make_url(url))) as operator:
         operator.execute(LOCK_ADA)
 
         assert await stays_blocked(url, monkeypatch)
+    assert session(url, bystander)
 
 
 @pytest.fixture

@@ -72,7 +72,6 @@ async def examine(
         check_support,
         _check_env_file,
         check_files,
-        check_lost_data,
         _check_database,
         check_processes,
         partial(_check_queues, earlier=findings if check_processes else None),
@@ -90,6 +89,7 @@ async def examine(
 
 
 async def _check_database(settings: Settings) -> list[Finding]:
+    losses = await check_lost_data(settings)
     try:
         async with connections.open_database(settings) as store:
             await store.read(read_every_table)
@@ -101,8 +101,8 @@ async def _check_database(settings: Settings) -> list[Finding]:
             round_trip_ms = await store.read(measure_round_trip_ms)
             endings = await store.read(ending_findings)
     except StoreError as error:
-        return [Finding("database", Level.FAILED, str(error))]
-    findings = [Finding("database", Level.OK, f"{store.name}, schema {schema}"), *endings]
+        return [Finding("database", Level.FAILED, losses[0].seen if losses else str(error))]
+    findings = [Finding("database", Level.OK, f"{store.name}, schema {schema}"), *losses, *endings]
     if missing_indexes:
         findings.append(
             Finding("indexes", Level.FAILED, f"missing: {', '.join(missing_indexes)}", indexes.INDEX_ADVICE)
