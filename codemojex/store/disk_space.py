@@ -15,12 +15,13 @@ STEP_BYTES = 8 * 2**20
 
 def require_space(folder: Path, size_bytes: int = 0, reserve_bytes: int = RESERVE_BYTES) -> None:
     """Raise the `OSError` of a full disk unless writing ``size_bytes`` to ``folder`` leaves the reserve free."""
-    free_bytes, needed_bytes = shutil.disk_usage(folder).free, size_bytes + reserve_bytes
-    if free_bytes < needed_bytes:
+    free_bytes = shutil.disk_usage(folder).free
+    if free_bytes < size_bytes + reserve_bytes:
         raise OSError(
             errno.ENOSPC,
-            f"The disk has {free_bytes / 1e6:,.0f} MB free, and at least {needed_bytes / 1e6:,.0f} MB are needed, "
-            f"because every backup leaves {reserve_bytes / 2**20:,.0f} MiB free. Free some space, or use a larger disk",
+            f"The disk has {free_bytes / 1e6:,.0f} MB free, which is too little to write another "
+            f"{max(size_bytes / 1e6, 1):,.0f} MB and still leave the reserve of {reserve_bytes / 1e6:,.0f} MB. "
+            "Free some space, or use a larger disk",
             str(folder),
         )
 
