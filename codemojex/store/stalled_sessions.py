@@ -23,7 +23,7 @@ from codemojex.store.errors import StoreError
 
 log = structlog.get_logger(__name__)
 
-# PostgreSQL names a blocker only while somebody waits for it. The watch therefore lasts until the work that timed out
+# PostgreSQL names a blocker only while a session waits for it. The watch therefore lasts until the work that timed out
 # has been tried again, and it checks several times within one wait.
 _WATCH_S = 3 * postgres.LOCK_TIMEOUT_S
 _CHECK_INTERVAL_S = postgres.LOCK_TIMEOUT_S / 4
