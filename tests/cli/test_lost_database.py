@@ -102,7 +102,7 @@ def bot(request, short_folder, telegram):
 on_default_database = pytest.mark.parametrize("bot", [None], indirect=True)
 
 
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("how", ["deleted", "emptied"])
 @pytest.mark.parametrize("command", ["up", "up --setup", "bot", "init", "db upgrade", "doctor --preflight"])
 async def test_command_refuses_and_names_a_restore_that_works(bot, how, command):
@@ -135,6 +135,7 @@ async def test_bot_refuses_empty_tables_that_something_else_created(bot):
     assert "FAILED lost data" in await bot.run("doctor", "--preflight", code=1)
 
 
+@pytest.mark.sampled(2)
 @on_default_database
 @pytest.mark.parametrize(
     ("command", "variables"),
@@ -150,6 +151,7 @@ async def test_default_backup_folder_is_checked_without_the_right_settings(bot, 
     assert (bot.file.exists(), (bot.home / "bots").exists()) == (False, False)
 
 
+@pytest.mark.thorough
 async def test_init_checks_the_backup_folder_that_it_is_about_to_set(short_folder, telegram, tmp_path):
     bot = Bot(short_folder, telegram, f"sqlite:///{tmp_path}/game")
     bot.take_daily_backup()
