@@ -51,12 +51,11 @@ def points(distance: int | None) -> int:
 
 def score(secret: Sequence[str], guess: Sequence[str]) -> Score:
     """Score a guess. The guess and the secret must have the same length and no repeated symbols."""
-    offsets = distances(secret, guess)
-    total = sum(points(distance) for distance in offsets)
-    exact = sum(distance == 0 for distance in offsets)
-    return Score(
-        total, percent(total, len(secret)), exact, sum(distance is not None for distance in offsets) - exact
-    )
+    total = exact = found = 0
+    for distance in distances(secret, guess):  # one pass, because a board's check calls this for many pairs
+        if distance is not None:
+            total, exact, found = total + points(distance), exact + (distance == 0), found + 1
+    return Score(total, percent(total, len(secret)), exact, found - exact)
 
 
 def max_points(places: int) -> int:
