@@ -40,8 +40,12 @@ def _describe_contradiction(
 
 
 def _advise(language: Language, keep: int, move: int, places: int) -> Html:
+    """Say what to do with every emoji of a guess, so that no draft that follows the advice can get it again."""
+    if keep and move:
+        advice = language.say("check-keep-move", keep=keep, move=move)
+        return advice if keep + move == places else language.say("check-then-replace", advice=advice)
     if keep:
-        return language.say("check-keep-move" if move else "check-keep", keep=keep, move=move)
+        return language.say("check-keep", keep=keep)
     if move == places:
         return language.say("check-move-all")
     return language.say("check-move" if move else "check-none", move=move)

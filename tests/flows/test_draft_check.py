@@ -116,6 +116,30 @@ async def test_the_advice_never_asks_to_keep_or_move_zero_emojis(game, first_gue
     assert "0" not in line
 
 
+@pytest.mark.parametrize(
+    ("first_guess", "next_guess", "advice"),
+    [
+        (
+            "bcdefa",
+            "cdefag",
+            "use the same emojis, and move each to a new spot.",
+        ),  # all were moved, but one was replaced
+        (
+            "acghij",
+            "aghicj",
+            "keep 1 in place and move 1, then replace the rest.",
+        ),  # kept, moved, and not replaced
+    ],
+)
+async def test_the_advice_is_not_what_the_player_has_just_done(game, first_guess, next_guess, advice):
+    ada = await game.person("Ada")
+    await ada.says("/skip", "/new")
+
+    await ada.guesses(first_guess, next_guess)
+
+    assert f"From guess 1, {advice}" in ada.last
+
+
 @pytest.mark.parametrize("mode", ["points", "blind"])
 async def test_a_typed_guess_is_checked_only_against_what_the_mode_shows(game, mode):
     ada = await game.person("Ada")

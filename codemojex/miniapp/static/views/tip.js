@@ -55,7 +55,11 @@ function explainContradiction(draft, row) {
  * @param {number} places
  */
 function advise(keep, move, places) {
-  if (keep) return move ? t("check-keep-move", { keep, move }) : t("check-keep", { keep });
+  if (keep && move) {
+    const advice = t("check-keep-move", { keep, move });
+    return keep + move === places ? advice : t("check-then-replace", { advice });
+  }
+  if (keep) return t("check-keep", { keep });
   if (move === places) return t("check-move-all");
   return move ? t("check-move", { move }) : t("check-none");
 }
