@@ -1,7 +1,7 @@
 """Process a batch of updates inside its transaction.
 
 The updates that pass `screening` are processed in `rounds`. In a round, typed guesses and taps on a draft's keys take a
-constant number of statements, and the handlers of common commands share their round trips. If updates fail together,
+constant number of statements, and the handlers of most commands share their round trips. If updates fail together,
 bisection finds the one at fault.
 """
 
@@ -28,6 +28,7 @@ from codemojex.bot.raw_updates import (
     command_name,
     is_id,
     kind_of,
+    ordering_keys,
     part,
     text_of,
 )
@@ -39,6 +40,7 @@ from codemojex.bot.turn import Turn, read_press
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.actions import keyboard
 from codemojex.play.actions.keyboard import KeyPress
+from codemojex.play.actions.touches import Touches
 from codemojex.play.admission import updates
 from codemojex.play.admission.batches import BatchSnapshot, PlainMessage, Skipped, submit_plain
 from codemojex.play.admission.guesses import Receipt, Submission
@@ -48,6 +50,7 @@ from codemojex.play.outbox.buttons import Answer, CallbackAnswer, MessageDeletio
 from codemojex.play.people import players
 from codemojex.play.rooms import members
 from codemojex.store.engine import TryAgain, is_outage
+from codemojex.store.locks import lock_players_and_groups
 from codemojex.store.pipelining import run_both, run_pipelined
 from codemojex.telemetry.logs import id_fields
 
@@ -144,12 +147,12 @@ class Batch:
         return new_updates
 
     def _lock_senders(self, pending_updates: Sequence[PendingUpdate]) -> None:
-        """Lock all senders in id order, unless a single stage will do so. Otherwise two bots could deadlock."""
+        """Lock all senders, and the groups that handlers will write to, unless a single stage takes its own locks."""
         only_guesses = all(each.plain_message for each in pending_updates)
         if only_guesses or all(each.key_tap for each in pending_updates):
             return
-        if len(player_ids := _sender_ids(pending_updates)) > 1 and self.tx.dialect.name == "postgresql":
-            players.lock_all(self.tx, player_ids)
+        handled = (each.raw for each in pending_updates if not (each.plain_message or each.key_tap))
+        lock_players_and_groups(self.tx, _sender_ids(pending_updates).union(*map(ordering_keys, handled)))
 
     def _run_round(self, pending_updates: Sequence[PendingUpdate]) -> list[PendingUpdate]:
         """Process the updates that do not have to wait for an earlier update. Return those left for the next round."""
@@ -213,9 +216,8 @@ class Batch:
         """Submit typed guesses together. A handler explains each refusal, and retries a guess that fails."""
 
         def submit(some: Sequence[_PlainGuess]) -> list[Receipt | GuessRefused | Skipped]:
-            return submit_plain(
-                self.session.guesses, snapshot, [(each.message, each.parse_result) for each in some]
-            )
+            readings = [(each.message, each.parse_result) for each in some]
+            return submit_plain(self.session.guesses, self.session.register, snapshot, readings)
 
         def retry_alone(guess: _PlainGuess, _: Exception) -> None:
             self._handle_alone(guess.pending)
@@ -263,9 +265,12 @@ class Batch:
         if len(pending_updates) < 2:
             return pending_updates
         # The members of a friends' room share its games, although their chats are different.
-        member_ids = members.joined_room_ids(self.tx, _sender_ids(pending_updates)).keys()
+        in_chats = [each for each in pending_updates if each.touches is Touches.CHAT]
+        member_ids = members.joined_room_ids(self.tx, _sender_ids(in_chats)).keys()
         unrelated = [each for each in pending_updates if member_ids.isdisjoint(each.order_keys)]
-        unrelated.sort(key=lambda each: sorted(each.order_keys))  # cards and notices are locked in chat order
+        unrelated.sort(
+            key=lambda each: sorted(ordering_keys(each.raw))
+        )  # notifiers lock cards in chat order too
         for pending, handled in self._run_together(unrelated, self._call_handlers, self._quarantine):
             self._accept(pending, handled)
         return [each for each in pending_updates if not member_ids.isdisjoint(each.order_keys)]

@@ -19,11 +19,12 @@ from codemojex.bot.filters import GROUP, PERSON, PRIVATE, SENT_AS_CHAT, Handler
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import chats
+from codemojex.play.actions.touches import Touches
 from codemojex.play.context.rate_limits import RateLimitKind
 
 Callback = Callable[[Turn], None]
 Cost = Sequence[RateLimitKind] | Callable[[str], Sequence[RateLimitKind]]
-Pipelined = bool | Callable[[Sequence[str]], bool]
+Reach = Touches | Callable[[Sequence[str]], Touches]
 Completions = Mapping[str, Sequence[Sequence[str]]]
 
 
@@ -71,7 +72,7 @@ class Command:
     registers: bool
     takes_arguments: bool
     completions: Completions
-    pipelined: Pipelined
+    touches: Reach
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -82,9 +83,9 @@ class Command:
         """Return the rate limits that the command counts against, given its first argument in lower case."""
         return self.cost(argument) if callable(self.cost) else self.cost
 
-    def is_pipelined(self, arguments: Sequence[str]) -> bool:
-        """Return whether the handler may run in turns with others, given the command's arguments."""
-        return self.pipelined(arguments) if callable(self.pipelined) else self.pipelined
+    def touches_with(self, arguments: Sequence[str]) -> Touches:
+        """Return whose rows the handler writes, given the command's arguments."""
+        return self.touches(arguments) if callable(self.touches) else self.touches
 
     def handlers(self) -> Iterator[Handler]:
         """Yield the handlers of the command, in the order in which they are tried."""
@@ -107,6 +108,7 @@ class Command:
 def command(
     name: str,
     *,
+    touches: Reach,
     aliases: Sequence[str] = (),
     menu: Menu = Menu.HELP,
     order: int = 1_000,
@@ -119,11 +121,12 @@ def command(
     registers: bool = False,
     takes_arguments: bool = True,
     completions: Completions | None = None,
-    pipelined: Pipelined = False,
 ) -> Callable[[Callback], Command]:
     """Declare the decorated function, in any module of `bot.handlers`, as the handler of ``/name``.
 
     Args:
+        touches: whose rows the handler writes, or a function of the arguments that returns it. A crowd's uses of the
+            command share their round trips unless this is `Touches.OTHERS`.
         menu: where the command is listed. Unless it is hidden, each catalog needs a ``command-NAME`` entry.
         order: the position in the menus, lowest first.
         senders: a filter for the messages that the function handles. The default accepts messages from a person.
@@ -135,8 +138,6 @@ def command(
             Pressing its buttons does not, because old buttons remain in the chat after ``/privacy forget``.
         takes_arguments: if False, any argument is refused.
         completions: groups of words for the terminal's tab completion, keyed by the arguments typed so far.
-        pipelined: whether a crowd's uses of the command may share their round trips, or a function of the arguments
-            that says so. The handler must then write only rows of its own player and chat; see `store.pipelining`.
     """
     return partial(
         Command,
@@ -153,7 +154,7 @@ def command(
         registers=registers,
         takes_arguments=takes_arguments,
         completions=completions or {},
-        pipelined=pipelined,
+        touches=touches,
     )
 
 

@@ -236,6 +236,7 @@ def _is_within_depth(raw: object) -> bool:
 
 _UPDATE_FIELDS = frozenset({"update_id", "message"})
 _MESSAGE_FIELDS = frozenset({"message_id", "from", "chat", "date", "text"})
+_REPLY_FIELDS = _MESSAGE_FIELDS | {"reply_to_message"}
 _USER_FIELDS = frozenset(
     {"id", "is_bot", "first_name", "last_name", "username", "language_code", "is_premium"}
 )
@@ -252,7 +253,10 @@ def date_of(raw: RawUpdate) -> datetime | None:
 def parse_plain_message(raw: RawUpdate) -> PlainMessage | None:
     """Parse a plain text message from a person, in a private chat or a group. Return None for any other update."""
     message = raw.get("message")
-    if not isinstance(message, dict) or raw.keys() != _UPDATE_FIELDS or message.keys() != _MESSAGE_FIELDS:
+    if not isinstance(message, dict) or raw.keys() != _UPDATE_FIELDS:
+        return None
+    is_reply = message.keys() != _MESSAGE_FIELDS
+    if is_reply and not _is_plain_reply(message):
         return None
     text, date, message_id = message["text"], message["date"], message["message_id"]
     if not isinstance(text, str) or not 0 < len(text) <= MAX_CODE_POINTS or text[0] == "/":
@@ -262,8 +266,21 @@ def parse_plain_message(raw: RawUpdate) -> PlainMessage | None:
         return None
     if type(date) is not int or not 0 <= date < _MAX_DATE or not is_id(message_id) or message_id <= 0:
         return None
-    sent_at = datetime.fromtimestamp(date, UTC)
-    return PlainMessage(person, chat, message_id, sent_at, raw["update_id"], extract_emojis(text))
+    sent_at, symbols = datetime.fromtimestamp(date, UTC), extract_emojis(text)
+    if is_reply and not symbols:
+        return None
+    return PlainMessage(person, chat, message_id, sent_at, raw["update_id"], symbols, is_reply)
+
+
+def _is_plain_reply(message: RawUpdate) -> bool:
+    """Return whether a message has only the fields of a reply, and is certainly not a comment on a channel's post."""
+    parent = part(message, "reply_to_message")
+    return (
+        message.keys() - {"message_thread_id"} == _REPLY_FIELDS
+        and is_id(parent_id := parent.get("message_id"))
+        and message.get("message_thread_id", parent_id) == parent_id
+        and "is_automatic_forward" not in parent
+    )
 
 
 def ordering_keys(raw: RawUpdate) -> frozenset[int]:

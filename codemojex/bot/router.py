@@ -15,10 +15,11 @@ from codemojex.bot.raw_updates import (
     as_typed_command,
     check_ids,
     command_name,
-    kind_of,
+    part,
     pressed_command,
     text_of,
 )
+from codemojex.play.actions.touches import Touches
 
 
 class UpdateOutcome(StrEnum):
@@ -61,9 +62,11 @@ class Router:
         return UpdateOutcome.IGNORED if is_known_type else UpdateOutcome.UNKNOWN
 
 
-def can_be_pipelined(raw: RawUpdate) -> bool:
-    """Return whether an update's handler may run in turns with those of other people and chats; see `command`."""
+def touches_of(raw: RawUpdate) -> Touches:
+    """Return whose rows the handler of an update writes. A command declares that itself."""
     if text := text_of(raw) or pressed_command(raw):
         command = command_table().find(command_name(raw))
-        return command is not None and command.is_pipelined(text.split()[1:])
-    return kind_of(raw) in ("callback_query", "inline_query")  # a hint, a page of a card, or results to share
+        # Other text may be a guess, which takes the next number in a game that other people share.
+        return Touches.OTHERS if command is None else command.touches_with(text.split()[1:])
+    is_migration = any(name.startswith("migrate_") for name in part(raw, "message"))
+    return Touches.OTHERS if is_migration else Touches.CHAT

@@ -1,13 +1,14 @@
 """Row locks, taken in a fixed order to prevent deadlocks.
 
-The order is the acting player, then the game, then its guesses by id. A transaction that updates guesses must
-lock them here first, in one statement, because an UPDATE locks rows in arbitrary order.
+The order is the acting player, then their group, then the game, then its guesses by id. A transaction that updates
+guesses must lock them here first, in one statement, because an UPDATE locks rows in arbitrary order.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection
 from datetime import datetime
+from functools import partial
 
 from sqlalchemy import (
     Connection,
@@ -21,8 +22,9 @@ from sqlalchemy.dialects.postgresql import ARRAY
 
 from codemojex.game.admission import GameFacts
 from codemojex.game.modes import Mode
+from codemojex.store.pipelining import run_pipelined
 from codemojex.store.predicates import IS_OPEN
-from codemojex.store.schema import TelegramId, games, guesses, players, rooms
+from codemojex.store.schema import AnySelect, TelegramId, chats, games, guesses, players, rooms
 from codemojex.store.statements import in_list
 
 
@@ -33,10 +35,32 @@ def lock_game(tx: Connection, game_id: int, now: datetime) -> GameFacts:
 
 def lock_games(tx: Connection, game_ids: Collection[int], now: datetime) -> dict[int, GameFacts]:
     """Lock the rows of several games in id order, and return the state of each at ``now``."""
-    rows = tx.execute(_LOCK_GAMES, {"games": game_ids}).all()
+    return _game_facts(tx, _LOCK_GAMES, game_ids, now)
+
+
+def keep_game_open(tx: Connection, game_id: int, room_id: int, now: datetime, today: str | None) -> GameFacts:
+    """Return a game's state at ``now``, and keep the game from closing until the transaction ends.
+
+    Every guess needs the row of its game, which a daily's players all share. For the daily of ``today`` this therefore
+    takes a shared lock on the room instead, which only `lock_room` waits for. An earlier daily may be closing at this
+    moment, in a transaction that has locked its game and not yet its room, so there the game is locked as usual.
+    """
+    if tx.execute(_SHARE_DAILY_ROOM, {"room": room_id, "day": today}).first() is None:
+        return lock_game(tx, game_id, now)
+    return _game_facts(tx, _SELECT_GAMES, [game_id], now)[game_id]
+
+
+def lock_room(tx: Connection, room_id: int) -> None:
+    """Lock a room's row. This waits for the transactions that keep its daily open."""
+    tx.execute(_LOCK_ROOM, {"room": room_id})
+
+
+def _game_facts(
+    tx: Connection, query: AnySelect, game_ids: Collection[int], now: datetime
+) -> dict[int, GameFacts]:
     return {
         id: GameFacts(is_open and (closes_at is None or now < closes_at), day, Mode(mode), guess_limit)
-        for id, is_open, closes_at, day, mode, guess_limit in rows
+        for id, is_open, closes_at, day, mode, guess_limit in tx.execute(query, {"games": game_ids}).all()
     }
 
 
@@ -52,6 +76,17 @@ def lock_guess_ids(tx: Connection, ids: Collection[str]) -> None:
 def lock_player(tx: Connection, player_id: int) -> None:
     """Lock a player's row, which serializes their concurrent actions across processes."""
     tx.execute(_LOCK_PLAYER, {"player": player_id})
+
+
+def lock_players_and_groups(tx: Connection, ids: Collection[int]) -> None:
+    """Lock the stored players and then the stored groups among ``ids``, each in id order and in one round trip.
+
+    Pipelined requests reach their rows in no fixed order, so two processes could otherwise deadlock. This does nothing
+    on SQLite, or for a single player, whose request takes their lock itself.
+    """
+    if len(ids) > 1 and tx.dialect.name == "postgresql":
+        locks = (_LOCK_PLAYERS, [id for id in ids if id > 0]), (_LOCK_GROUPS, [id for id in ids if id < 0])
+        run_pipelined(tx, [partial(tx.execute, lock, {"ids": some}) for lock, some in locks if some])
 
 
 def locked_players(tx: Connection, ids: Collection[int]) -> set[int]:
@@ -75,13 +110,22 @@ def lock_players_for_scoring(tx: Connection, player_ids: Collection[int]) -> Non
 
 
 # These frequently used statements are built only once, because on SQLite building one takes longer than running it.
-_LOCK_GAMES = (
+_SELECT_GAMES = (
     select(games.c.id, (games.c.state == IS_OPEN).label("open"), games.c.closes_at)
     .add_columns(rooms.c.day, games.c.mode, games.c.guess_limit)
     .join(rooms, rooms.c.id == games.c.room_id)
     .where(in_list(games.c.id, "games"))
     .order_by(games.c.id)
-    .with_for_update(of=games, key_share=True)
+)
+_LOCK_GAMES = _SELECT_GAMES.with_for_update(of=games, key_share=True)
+
+_SELECT_ROOM = select(rooms.c.id).where(rooms.c.id == bindparam("room"))
+_LOCK_ROOM = _SELECT_ROOM.with_for_update(key_share=True)
+_SHARE_DAILY_ROOM = _SELECT_ROOM.where(rooms.c.day == bindparam("day")).with_for_update(read=True)
+
+_LOCK_PLAYERS, _LOCK_GROUPS = (
+    select(table.c.id).where(in_list(table.c.id, "ids")).order_by(table.c.id).with_for_update(key_share=True)
+    for table in (players, chats)
 )
 
 _LOCK_GUESSES = (

@@ -61,21 +61,27 @@ class ContestTexts(TextsMixin):
 def membership_lines(
     language: Language, groups: Sequence[Membership], standings: Mapping[int, Standing | None]
 ) -> list[Html]:
-    """Give the reader's rank in each group. Name the groups that show their result, are new, or are about to lapse."""
-    ranks = [
-        _standing_line(language, each, standing)
-        for each in groups
-        if (standing := standings.get(each.chat_id)) is not None
-    ]
-    groups_by_key = {
-        "contest-listed": [each for each in groups if each.chat_id in standings],
-        "contest-first-result": [each for each in groups if each.is_new],
-        "contest-lapsing": [each for each in groups if each.lapses_soon],
-    }
-    return ranks + [
-        language.say(key, groups=_join(language, named, partial(_short_title, language)))
-        for key, named in groups_by_key.items()
-        if named
+    """Give the reader's rank in each group, and name the groups that show their result or are new.
+
+    A warning about a membership that is about to lapse comes first, where it is seen without scrolling.
+    """
+
+    def naming(key: str, named: Sequence[Membership]) -> list[Html]:
+        return (
+            [language.say(key, groups=_join(language, named, partial(_short_title, language)))]
+            if named
+            else []
+        )
+
+    return [
+        *naming("contest-lapsing", [each for each in groups if each.lapses_soon]),
+        *(
+            _standing_line(language, each, standing)
+            for each in groups
+            if (standing := standings.get(each.chat_id))
+        ),
+        *naming("contest-listed", [each for each in groups if each.chat_id in standings]),
+        *naming("contest-first-result", [each for each in groups if each.is_new]),
     ]
 
 

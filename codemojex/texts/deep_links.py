@@ -13,6 +13,8 @@ from codemojex.play.rooms.members import CODE_ALPHABET, CODE_LENGTH
 
 RESUME_PAYLOAD = "play"
 """The ``/start`` payload that shows what the Mini App opens when its launch has no payload."""
+GROUPS_PAYLOAD = "groups"
+"""The ``/start`` payload that lists the contests that the player can leave. The Mini App links to it."""
 ALERTS_PREFIX = "alerts_"
 """The start of the ``/start`` payload with which the operator chooses the chat for alerts."""
 

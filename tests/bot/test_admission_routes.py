@@ -23,7 +23,19 @@ from codemojex.play.context import Actor
 from codemojex.play.people import access, players
 from codemojex.store import schema
 from tests.play.makers import FAR
-from tests.support.intake import ADA, BO, FRUIT, MISS, NEAR, SECRET, IntakeHarness, Raw, chat_of, person
+from tests.support.intake import (
+    ADA,
+    BO,
+    FRUIT,
+    MISS,
+    NEAR,
+    REPLIED,
+    SECRET,
+    IntakeHarness,
+    Raw,
+    chat_of,
+    person,
+)
 from tests.support.statements import Tables, dump_tables, restore_tables, rows
 
 ADMITTED = "admitted"
@@ -139,7 +151,7 @@ async def forgotten_player_in_private(harness):
     return [Guess(NEAR, "no_game", game=None)]
 
 
-@case()
+@case(quick=True)
 async def forgotten_player_returns_to_a_group_game(harness):
     await harness.group(ADA, "/new")
     await harness.group(BO, NEAR)
@@ -282,6 +294,28 @@ async def forwarded_message(harness):
     await harness.private(ADA, "/new")
     origin = {"type": "user", "date": 1, "sender_user": person(BO)}
     return [Guess(NEAR, "forwarded", fields={"forward_origin": origin}, game=None)]
+
+
+@case(batched=2, quick=True)
+async def replies_to_a_card(harness):
+    await harness.take(harness.message(ADA, "/new"), harness.message(ADA, "/new", FRUIT))
+    reply = {"reply_to_message": REPLIED}
+    in_chain = reply | {"message_thread_id": REPLIED["message_id"]}
+    return [
+        Guess(NEAR, fields=reply, game=None),
+        Guess(NEAR, player=BO, chat=FRUIT, fields=in_chain, game=None),
+        Guess("🐶🐱🐭🐹🐰🦊", "unknown", chat=FRUIT, fields=in_chain, game=None),
+    ]
+
+
+@case(quick=True)
+async def comments_on_a_channels_post(harness):
+    await harness.group(ADA, "/new")
+    post = REPLIED | {"message_id": 7, "is_automatic_forward": True}
+    return [
+        Guess(NEAR, chat=FRUIT, fields={"reply_to_message": post, "message_thread_id": 7}, game=None),
+        Guess(FAR, chat=FRUIT, fields={"reply_to_message": REPLIED, "message_thread_id": 7}, game=None),
+    ]
 
 
 @case()

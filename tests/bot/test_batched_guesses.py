@@ -134,11 +134,11 @@ async def test_bisection_quarantines_only_the_failing_guess(harness, monkeypatch
     batch = [harness.message(user_id, NEAR) for user_id in people]
     tries = []
 
-    def fails(admission, snapshot, entries):
+    def fails(admission, register, snapshot, entries):
         tries.append(len(entries))
         if any(message.person.id == CY for message, _ in entries):
             raise RuntimeError("a bug")
-        return submit_plain(admission, snapshot, entries)
+        return submit_plain(admission, register, snapshot, entries)
 
     monkeypatch.setattr("codemojex.bot.batch.submit_plain", fails)
     monkeypatch.setattr("codemojex.play.actions.guesses.read_guess", lambda *_: 1 / 0)

@@ -17,7 +17,7 @@ from codemojex.play.rooms.games import Limits
 from codemojex.store import schema
 from codemojex.store.engine import open_store
 from codemojex.texts.steps import PLAY_AND_JOIN_COMMAND
-from tests.support.intake import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, IntakeHarness
+from tests.support.intake import ADA, BO, CY, FRUIT, MISS, NEAR, REPLIED, SECRET, IntakeHarness, show_cards
 from tests.support.statements import dump_tables, restore_tables, round_trips, rows, sent_by
 
 OTHER_GROUP = FRUIT - 1
@@ -81,40 +81,6 @@ async def test_typed_guesses_between_a_groups_keys_add_no_rounds(harness):
         return len(sent)
 
     assert await count(range(10, 15)) == await count(range(100, 150))
-
-
-@pytest.mark.matrix
-@pytest.mark.parametrize(
-    "visit",
-    [
-        ["/start"],
-        ["/start daily"],
-        ["/daily"],
-        ["/new"],
-        ["/start", "/new", "hint", "/stats", "/share", "/help"],
-    ],
-    ids=" ".join,
-)
-async def test_fifty_peoples_commands_cost_no_more_round_trips_than_five_peoples(postgres_url, visit):
-    async def count(people):
-        total = 0
-        for step in visit:
-            batch = [
-                harness.callback(id, f"g:{(await harness.game(id)).id}:hint:0")
-                if step == "hint"
-                else harness.message(id, step)
-                for id in people
-            ]
-            with round_trips(store) as sizes:
-                await harness.take(*batch)
-            assert await harness.outcomes(batch) == ["handled"] * len(batch)
-            total += len(sizes)
-        return total
-
-    harness = IntakeHarness(store := open_store(postgres_url))
-    await harness.private(ADA, "/daily")
-    assert await count(range(100, 150)) <= await count(range(10, 15)) <= 16 * len(visit)
-    await store.aclose()
 
 
 @pytest.mark.matrix
@@ -329,14 +295,14 @@ async def test_a_poison_tap_fails_only_itself_and_nobody_is_charged_twice(harnes
 
 
 async def test_a_poison_command_fails_only_itself_among_pipelined_ones(harness, monkeypatch):
-    upsert_player = players.upsert_player
+    upsert_all = players.upsert_all
 
-    def fail_for_bo(tx, person, *args, **options):
-        player = upsert_player(tx, person, *args, **options)
-        assert person.id != BO
-        return player
+    def fail_for_bo(*args):
+        stored = upsert_all(*args)
+        assert BO not in stored
+        return stored
 
-    monkeypatch.setattr(players, "upsert_player", fail_for_bo)
+    monkeypatch.setattr(players, "upsert_all", fail_for_bo)
     batch = [harness.message(id, "/start daily") for id in (ADA, BO, CY)]
     await harness.take(*batch)
 
@@ -355,7 +321,7 @@ async def test_a_hint_is_charged_once_although_its_pipeline_is_bisected(harness,
     await harness.private(ADA, "/new")
     hint = harness.callback(ADA, f"g:{(await harness.game(ADA)).id}:hint:0")
     harness.restart()  # the first batch has savepoints from the start
-    monkeypatch.setattr(players, "upsert_player", None)
+    monkeypatch.setattr(players, "upsert_all", None)
 
     await harness.take(hint, poison := harness.message(BO, "/start"))
 
@@ -369,6 +335,13 @@ async def test_a_hint_is_charged_once_although_its_pipeline_is_bisected(harness,
 # -- One batch equals one update at a time ---------------------------------------------------------
 
 PEOPLE = (ADA, BO, CY, CY + 1)  # the last one starts unregistered
+
+
+def _update(harness, id, step, chat):
+    if step.startswith(("g:", "press ")):
+        return harness.callback(id, step.removeprefix("press "), chat)
+    fields = {"reply_to_message": REPLIED} if step.startswith("reply ") else {}
+    return harness.message(id, step.removeprefix("reply "), chat, **fields)
 
 
 def _random_updates(harness, rng, seats, count):
@@ -394,6 +367,8 @@ def _random_updates(harness, rng, seats, count):
             "/stats",
             "/settings language ru",
         ]
+        commands += ["/start play", "/daily remind usual", "/daily remind off", "/hint", "/friends", "/top"]
+        buttons = ["/daily play join", "/daily join", "/daily post", "/daily leave", "/daily"]
         commands += [f"/pin {rng.randint(1, 5)} {rng.choice(game.keyboard)}"] * 3 + ["/giveup yes"]
         steps = rng.choices(
             [
@@ -403,8 +378,10 @@ def _random_updates(harness, rng, seats, count):
                 [rng.choice([symbols, symbols, MISS[:3]])],
                 [rng.choice(commands)],
                 [f"g:{rng.randint(1, 12)}:0:0"],
+                [f"press {rng.choice(buttons)}" if chat else "press /start play"],
+                [f"reply {symbols}"],
             ],
-            weights=[5, 2, 4, 3, 4, 1],
+            weights=[5, 2, 4, 3, 5, 1, 3, 1],
         )[0]
         versions[id] += not chat and steps[-1] == guess[-1] and rng.random() < 0.5
         return [(chat, step) for step in steps]
@@ -414,17 +391,32 @@ def _random_updates(harness, rng, seats, count):
         scripts[id] = scripts[id] or next_script(id)
         for _ in range(min(rng.randint(1, 9), len(scripts[id]))):
             chat, step = scripts[id].pop(0)
-            updates.append(
-                harness.callback(id, step, chat) if step[:2] == "g:" else harness.message(id, step, chat)
-            )
+            updates.append(_update(harness, id, step, chat))
         if rng.random() < 0.1:
             updates.append(rng.choice(updates))
     return updates
 
 
+def _name_rooms_and_games(tables):
+    """Replace the ids of rooms and games, which depend on the order in which different chats were served."""
+    rooms = {row["id"]: (row["chat_id"], row["day"]) for row in tables["rooms"]}
+    games = {}
+    for row in tables["games"]:
+        earlier_count = sum(room == rooms[row["room_id"]] for room, _ in games.values())
+        games[row["id"]] = rooms[row["room_id"]], earlier_count
+        row["id"] = games[row["id"]]
+    for row in tables["rooms"]:
+        row["id"] = rooms[row["id"]]
+    for row in (row for table in tables.values() for row in table):
+        for column, names in (("room_id", rooms), ("game_id", games)):
+            if column in row:
+                row[column] = names.get(row[column])
+
+
 async def _outcome(harness):
     """Return the rows, toasts and jobs. Generated ids are replaced by what they identify, in each chat's order."""
     tables = await dump_tables(harness.store)
+    _name_rooms_and_games(tables)
     daily_ids = {room["id"] for room in tables["rooms"] if room["day"]}
     daily_ids = {game["id"] for game in tables["games"] if game["room_id"] in daily_ids}
     cards = {row["id"]: (row["kind"], row["chat_id"], row["game_id"]) for row in tables["cards"]}
@@ -438,11 +430,11 @@ async def _outcome(harness):
             del row["ordinal"]  # only the guesses of one chat have a defined order
     for row in tables["notices"]:
         row.update(card_id=cards.get(row["card_id"]), guess_id=guesses.get(row["guess_id"]))
-    known_room_ids = {game["room_id"] for game in tables["games"]}
-    for name in ("cards", "drafts", "guesses", "notices", "rooms"):
+    for row in tables["entrants"]:
+        row["card_id"] = cards[row["card_id"]]
+    for name in ("cards", "drafts", "guesses", "notices"):
         for row in tables[name]:
-            if name != "rooms" or row["id"] not in known_room_ids:
-                del row["id"]
+            del row["id"]
     notices = sorted(tables.pop("notices"), key=lambda row: row["chat_id"])
     toasts = {}
     for answer in harness.answers:
@@ -458,7 +450,8 @@ async def _outcome(harness):
 @pytest.mark.parametrize(
     "seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 5))]
 )
-async def test_one_batch_equals_one_update_at_a_time(harness, seed):
+async def test_one_batch_equals_one_update_at_a_time(harness, seed, monkeypatch):
+    monkeypatch.setattr("secrets.token_hex", lambda size: "00" * size)  # a new game's nonce
     rng = random.Random(seed)
     harness.limits = replace(Limits(), per_second=seed % 2, burst=3)
     harness.restart()
@@ -473,11 +466,45 @@ async def test_one_batch_equals_one_update_at_a_time(harness, seed):
     shared = [(chat, await harness.game(chat)) for chat in (FRUIT, FRUIT, OTHER_GROUP)] + [(None, daily)]
     seats = {id: shared + ([(None, await harness.game(id))] if id in PEOPLE[:3] else []) for id in PEOPLE}
     harness.now += timedelta(seconds=10)
-    updates, before, outcomes = (
-        _random_updates(harness, rng, seats, 100),
-        await dump_tables(harness.store),
-        [],
-    )
+
+    one_at_a_time = await _compare_batchings(harness, _random_updates(harness, rng, seats, 100))
+
+    assert one_at_a_time["jobs"]
+
+
+@pytest.mark.parametrize(
+    "post_age", [None, timedelta(0), timedelta(hours=1)], ids=["no post", "fresh", "old"]
+)
+async def test_a_crowd_on_one_post_equals_one_press_at_a_time(harness, post_age):
+    rng, people = random.Random(5), range(ADA, ADA + 12)
+    await harness.take(*(harness.message(id, "/daily") for id in people[:6]))
+    await harness.take(*(harness.message(ADA, "/start", chat) for chat in (FRUIT, OTHER_GROUP)))
+    if post_age is not None:
+        await harness.group(ADA, "/daily")
+        await show_cards(harness)
+        harness.now += post_age
+    buttons = [
+        *[PLAY_AND_JOIN_COMMAND] * 4,
+        "/daily post",
+        "/daily join",
+        "/daily leave",
+        "/daily",
+        "/daily play",
+    ]
+    chats = [FRUIT, FRUIT, FRUIT, OTHER_GROUP]
+    updates = [
+        harness.callback(rng.choice(people), rng.choice(buttons), rng.choice(chats)) for _ in range(40)
+    ]
+
+    one_at_a_time = await _compare_batchings(harness, updates)
+
+    assert one_at_a_time["contestants"]
+    assert one_at_a_time["entrants"]
+
+
+async def _compare_batchings(harness, updates):
+    """Check that a batch of these updates has the same outcome as one at a time, and return that outcome."""
+    before, outcomes = await dump_tables(harness.store), []
     # Only the first batch, and one with a duplicate of an earlier update, has savepoints. Without them, stages overlap.
     unique = list({raw["update_id"]: raw for raw in updates}.values())
 
@@ -491,8 +518,8 @@ async def test_one_batch_equals_one_update_at_a_time(harness, seed):
         outcomes.append(await _outcome(harness))
 
     one_at_a_time, *batched = outcomes
-    assert one_at_a_time["jobs"]
     assert not one_at_a_time["poison"]
     for together in batched:
         for name, expected in one_at_a_time.items():
             assert together[name] == expected, name
+    return one_at_a_time

@@ -103,9 +103,9 @@ async def test_statement_count_does_not_grow_with_a_flood_after_the_warning(harn
 async def test_command_defers_only_the_later_guesses_of_its_own_player_and_chat(harness, monkeypatch):
     together = []
 
-    def spy(admission, snapshot, readings):
+    def spy(admission, register, snapshot, readings):
         together.append([message.person.id for message, _ in readings])
-        return batches.submit_plain(admission, snapshot, readings)
+        return batches.submit_plain(admission, register, snapshot, readings)
 
     monkeypatch.setattr("codemojex.bot.batch.submit_plain", spy)
     await harness.take(

@@ -8,12 +8,13 @@ from telegram import Update
 from codemojex.bot.commands import AdminLookup, CommandTable, Menu, command, only_in_private
 from codemojex.bot.costs import cost_of
 from codemojex.bot.handlers import command_table, handlers
+from codemojex.play.actions.touches import Touches
 from codemojex.play.context.rate_limits import RateLimitKind
 from tests.support.intake import ADA, FRUIT, chat_of
 
 
 def declare(name, **options):
-    return command(name, **options)(lambda turn: None)
+    return command(name, touches=Touches.PLAYER, **options)(lambda turn: None)
 
 
 def matching(candidates, harness, *message, **more):

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Any
 
+from sqlalchemy import select
 from telegram import Bot, ChatMember, ChatMemberMember, User
 
 import emq
@@ -21,6 +22,7 @@ from codemojex.play.actions.runner import Runner
 from codemojex.play.admission.guesses import GuessJob, Limits
 from codemojex.play.context import AfterCommit, Rules
 from codemojex.play.lifecycle import scores, settlement
+from codemojex.play.outbox import outbox
 from codemojex.play.outbox.buttons import CallbackAnswer
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.rooms.game_options import RequestedOptions
@@ -271,3 +273,14 @@ def chat_member(bot: Raw, status: str) -> Raw:
         )
         member |= dict.fromkeys(rights, False)
     return member
+
+
+async def show_cards(harness: IntakeHarness) -> None:
+    """Mark everything as sent, and the groups' posts as the message that `IntakeHarness.callback` presses."""
+
+    def mark(tx: Any) -> None:
+        outbox.mark_delivered(tx, tx.scalars(select(schema.notices.c.id)).all(), None, harness.now)
+        posts = schema.cards.update().where(schema.cards.c.kind == "post")
+        tx.execute(posts.values(message_id=90, shown_at=harness.now))
+
+    await harness.store.transact(mark)

@@ -9,6 +9,7 @@ from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import challenges, records
 from codemojex.play.actions.challenges import ChallengeAccepted, RematchPending, RematchStarted, StillPlaying
+from codemojex.play.actions.types import Touches
 from codemojex.texts.deep_links import challenge_payload, game_payload
 
 _GAME_ID = re.compile(r"[1-9][0-9]{0,17}")
@@ -24,7 +25,7 @@ def play_rematch(turn: Turn, game_id: int) -> None:
     _reply(turn, challenges.rematch(turn.ctx, game_id), retry_command=f"/rematch {game_id}")
 
 
-@command("rematch", aliases=["rivals"], menu=Menu.HIDDEN, in_groups=only_in_private)
+@command("rematch", touches=Touches.OTHERS, aliases=["rivals"], menu=Menu.HIDDEN, in_groups=only_in_private)
 def rematch(turn: Turn) -> None:
     """Start a rematch against the opponent in the given game. Without a game id, list the player's rivals."""
     match turn.args:

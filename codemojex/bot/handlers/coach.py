@@ -7,11 +7,12 @@ from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import coach
 from codemojex.play.actions.coach import NeedsConsent, QuestionAccepted
+from codemojex.play.actions.types import Touches
 from codemojex.texts.buttons import menu
 from codemojex.texts.markup import to_plain_text
 
 
-@command("coach", order=80, players_only=True, cost=coach.ask.cost)
+@command("coach", touches=Touches.CHAT, order=80, players_only=True, cost=coach.ask.cost)
 def ask_coach(turn: Turn) -> None:
     """Ask the coach for a tip or a review.
 

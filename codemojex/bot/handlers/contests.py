@@ -8,7 +8,7 @@ from codemojex.bot.commands import only_in_private
 from codemojex.bot.turn import Turn
 from codemojex.play.actions import contests
 from codemojex.texts import times
-from codemojex.texts.deep_links import daily_link
+from codemojex.texts.deep_links import daily_link, parse_post_link
 from codemojex.texts.markup import to_plain_text
 from codemojex.texts.steps import PLAY_AND_JOIN_COMMAND, POST_COMMAND
 
@@ -35,7 +35,8 @@ def answer_in_group(turn: Turn) -> None:
     elif turn.pressed is None and turn.args:
         _offer_for_arguments(turn)
     else:
-        contests.post(ctx)
+        contests.post(ctx, by_button=turn.pressed is not None)
+        turn.toast(to_plain_text(turn.texts.say("contest-posted")))
 
 
 def _play(turn: Turn, message_id: int) -> None:
@@ -78,6 +79,12 @@ def answer_guess_at_post(turn: Turn) -> bool:
         return False
     turn.reply(*turn.texts.contest_offer("play"))
     return True
+
+
+def warn_if_left_out(turn: Turn, payload: str) -> None:
+    """Tell a player how to join, if a post's link has led them here through the Mini App without listing them."""
+    if (link := parse_post_link(payload)) is not None and contests.is_left_out(turn.ctx, link.token):
+        turn.reply(turn.texts.say("contest-left-out"))
 
 
 def leave(turn: Turn, argument: str) -> None:

@@ -8,18 +8,19 @@ from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import daily
 from codemojex.play.actions.daily import DailyAlreadyFinished
+from codemojex.play.actions.types import Touches
 from codemojex.texts import times, zones
 
 
 @command(
     "daily",
+    touches=Touches.PLAYER,
     menu=Menu.EVERYWHERE,
     order=20,
     in_groups=contests.answer_in_group,
     players_only=True,
     registers=True,
     completions={"": (("remind", "zone", "clock"),), "remind": (("usual", "off"),)},
-    pipelined=lambda arguments: list(arguments) in ([], ["play"], ["play", "join"], ["post"]),
 )
 def daily_(turn: Turn) -> None:
     """Play the daily, or set its reminder: ``remind [8pm | usual | off]``, ``zone [Berlin]`` or ``clock 21:05``."""

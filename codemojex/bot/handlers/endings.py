@@ -9,11 +9,13 @@ from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import endings
 from codemojex.play.actions.endings import GiveUp
+from codemojex.play.actions.types import Touches
 from codemojex.texts.buttons import menu
 
 
 @command(
     "giveup",
+    touches=Touches.OTHERS,
     order=90,
     senders=PERSON | ANONYMOUS,
     players_only=True,
@@ -53,7 +55,7 @@ def give_up(turn: Turn) -> None:
         turn.show(turn.texts.given_up())
 
 
-@command("verify", menu=Menu.ADVANCED, order=160, senders=ANYONE, takes_arguments=False)
+@command("verify", touches=Touches.CHAT, menu=Menu.ADVANCED, order=160, senders=ANYONE, takes_arguments=False)
 def verify(turn: Turn) -> None:
     """Prove that the last finished game's code never changed, and show the open game's commitment."""
     last_game = endings.last_game(turn.ctx)

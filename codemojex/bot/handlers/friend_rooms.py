@@ -11,6 +11,7 @@ from codemojex.game.refusals import NoSuchRoom, UnknownArgument
 from codemojex.play.actions import friend_rooms
 from codemojex.play.actions.friend_rooms import Lobby
 from codemojex.play.actions.games import Resumed, Started
+from codemojex.play.actions.types import Touches
 from codemojex.texts.deep_links import pasted_code, room_link
 from codemojex.texts.language import join_paragraphs
 
@@ -18,7 +19,7 @@ _ROOM_SIZE = re.compile(r"0|[1-9][0-9]?")
 _PLAYER_ID = re.compile(r"[1-9][0-9]{0,15}")
 
 
-@command("invite", order=100, in_groups=only_in_private)
+@command("invite", touches=Touches.OTHERS, order=100, in_groups=only_in_private)
 def invite(turn: Turn) -> None:
     """Show the player's room and its link, or ``start`` a game there.
 
@@ -48,7 +49,9 @@ def invite(turn: Turn) -> None:
             turn.reply(turn.texts.daily_paused(), turn.texts.daily_paused_button())
 
 
-@command("join", order=110, in_groups=contests.offer_to_join, cost=friend_rooms.join.cost)
+@command(
+    "join", touches=Touches.OTHERS, order=110, in_groups=contests.offer_to_join, cost=friend_rooms.join.cost
+)
 def join(turn: Turn) -> None:
     """Enter the room with the given code or link."""
     if not turn.args:
@@ -56,7 +59,7 @@ def join(turn: Turn) -> None:
     enter(turn, pasted_code(turn.args[0]) or turn.args[0])
 
 
-@command("leave", order=120, in_groups=contests.offer_to_leave)
+@command("leave", touches=Touches.OTHERS, order=120, in_groups=contests.offer_to_leave)
 def leave(turn: Turn) -> None:
     """Leave the daily puzzle or the friends' room."""
     result = friend_rooms.leave(turn.ctx)

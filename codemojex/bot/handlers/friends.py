@@ -3,20 +3,32 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 
 from codemojex.bot.commands import Menu, command, only_in_private
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import friends
 from codemojex.play.actions.friends import Addition
+from codemojex.play.actions.types import Touches
 from codemojex.texts.deep_links import daily_link
 
 _GAME_ID = re.compile(r"[1-9][0-9]{0,17}")
 _TYPED_ARGUMENTS = ("invite", "edit")
 
 
+def _touches(arguments: Sequence[str]) -> Touches:
+    only_looks_or_invites = not arguments or arguments[0].lower() in _TYPED_ARGUMENTS
+    return Touches.PLAYER if only_looks_or_invites else Touches.OTHERS
+
+
 @command(
-    "friends", menu=Menu.PRIVATE, order=25, in_groups=only_in_private, completions={"": (_TYPED_ARGUMENTS,)}
+    "friends",
+    touches=_touches,
+    menu=Menu.PRIVATE,
+    order=25,
+    in_groups=only_in_private,
+    completions={"": (_TYPED_ARGUMENTS,)},
 )
 def friends_(turn: Turn) -> None:
     """Compare today's daily with the player's friends. ``invite`` shows their link, and ``edit`` removes friends.

@@ -22,6 +22,7 @@ from codemojex.play.actions.types import (
     NEXT,
     GameOptions,
     RequestedOptions,
+    Touches,
     option_words,
 )
 from codemojex.texts import Texts
@@ -34,15 +35,19 @@ _NUMBER = re.compile(r"[+-]?[0-9]+(?:[.,][0-9]+)?")
 _INTEGER = re.compile(r"0*([0-9]{1,4})")
 
 
+def _touches(arguments: Sequence[str]) -> Touches:
+    return Touches.OTHERS if INSTEAD in arguments else Touches.CHAT  # giving up a duel involves the rival
+
+
 @command(
     "new",
+    touches=_touches,
     aliases=["again", "play"],
     menu=Menu.EVERYWHERE,
     order=10,
     players_only=True,
     admins=AdminLookup.IF_RESTRICTED,
     completions={"": (tuple(Level), tuple(Mode), tuple(THEMES))},
-    pipelined=lambda arguments: INSTEAD not in arguments,  # giving up a duel involves the rival
 )
 def new(turn: Turn) -> None:
     """Start a game with the given options. With ``?``, offer the levels and modes instead.
@@ -88,7 +93,7 @@ def _start(
                 turn.reply(turn.texts.room_dormant(dormant), turn.texts.room_dormant_button())
 
 
-@command("board", menu=Menu.GROUPS, order=40, senders=ANYONE, takes_arguments=False)
+@command("board", touches=Touches.CHAT, menu=Menu.GROUPS, order=40, senders=ANYONE, takes_arguments=False)
 def board(turn: Turn) -> None:
     """Move the open game's card to the bottom of the chat, or show how the last game ended."""
     finished_board = games.show_board(turn.ctx)

@@ -8,16 +8,17 @@ from datetime import timedelta
 from codemojex.bot import handlers
 from codemojex.bot.commands import Menu, command
 from codemojex.bot.filters import ANYONE
-from codemojex.bot.handlers import challenges, daily, friend_rooms, friends, handover
+from codemojex.bot.handlers import challenges, contests, daily, friend_rooms, friends, handover
 from codemojex.bot.handlers.games import play_solo
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import THEMES
 from codemojex.game.spelling import closest_match
 from codemojex.play.actions import chats, games
 from codemojex.play.actions.friend_rooms import join
-from codemojex.play.actions.types import RateLimitKind
+from codemojex.play.actions.types import RateLimitKind, Touches
 from codemojex.texts.deep_links import (
     ALERTS_PREFIX,
+    GROUPS_PAYLOAD,
     RESUME_PAYLOAD,
     AppTarget,
     group_link,
@@ -50,12 +51,15 @@ def _start_cost(payload: str) -> Sequence[RateLimitKind]:
     return join.cost if has_code(payload) else chats.register.cost
 
 
-def _involves_nobody_else(arguments: Sequence[str]) -> bool:
-    target = parse_app_target(arguments[0]) if arguments else None
-    return not arguments or (target is not None and target.kind in ("daily", "solo"))
+def _touches(arguments: Sequence[str]) -> Touches:
+    payload = arguments[0] if arguments else ""
+    kind = (parse_app_target(payload) or AppTarget(payload)).kind
+    if kind in ("room", "rematch") or payload.startswith(ALERTS_PREFIX):
+        return Touches.OTHERS
+    return Touches.PLAYER if kind in ("", "daily") else Touches.CHAT
 
 
-@command("start", menu=Menu.HIDDEN, in_groups=_greet_group, cost=_start_cost, pipelined=_involves_nobody_else)
+@command("start", touches=_touches, menu=Menu.HIDDEN, in_groups=_greet_group, cost=_start_cost)
 def start(turn: Turn) -> None:
     """Greet the player, or follow the deep link that they opened."""
     payload = turn.args[0] if turn.args else ""
@@ -75,6 +79,7 @@ def follow_link(turn: Turn, payload: str) -> None:
         case AppTarget("daily"):
             if friend_token := parse_daily(payload):
                 friends.offer_comparison(turn, friend_token)
+            contests.warn_if_left_out(turn, payload)
             daily.play(turn)
         case AppTarget("solo"):
             play_solo(turn)
@@ -84,6 +89,8 @@ def follow_link(turn: Turn, payload: str) -> None:
             challenges.play_rematch(turn, int(game_id))
         case None if payload == RESUME_PAYLOAD:
             handover.resume(turn)
+        case None if payload == GROUPS_PAYLOAD:
+            contests.leave(turn, "")
         case _:
             greet(turn)
 
@@ -94,7 +101,7 @@ def greet(turn: Turn) -> None:
     turn.reply(turn.texts.start(None if person is None else person.first_name), turn.texts.start_buttons())
 
 
-@command("help", menu=Menu.EVERYWHERE, order=210, senders=ANYONE, pipelined=True)
+@command("help", touches=Touches.PLAYER, menu=Menu.EVERYWHERE, order=210, senders=ANYONE)
 def help_(turn: Turn) -> None:
     """Show a page of the help, by default how to play."""
     word = turn.words[0] if turn.args else ""
@@ -106,7 +113,7 @@ def help_(turn: Turn) -> None:
     turn.show(turn.texts.help(tab, turn.menu, handlers.command_table().advanced()), buttons)
 
 
-@command("rules", order=170, senders=ANYONE)
+@command("rules", touches=Touches.CHAT, order=170, senders=ANYONE)
 def rules(turn: Turn) -> None:
     """Show the rules, with the names of the symbols in the given theme or the current game."""
     named_option = option(closest_name(turn.args[0]) or turn.args[0]) if turn.args else None
@@ -118,7 +125,7 @@ def rules(turn: Turn) -> None:
     turn.show(text, turn.texts.rules_buttons(playing=turn.private and game is not None))
 
 
-@command("ping", menu=Menu.ADVANCED, order=200, senders=ANYONE)
+@command("ping", touches=Touches.PLAYER, menu=Menu.ADVANCED, order=200, senders=ANYONE)
 def ping(turn: Turn) -> None:
     """Report how long the message took to arrive."""
     delay = max(turn.ctx.now - turn.ctx.at, timedelta(0))

@@ -6,9 +6,10 @@ from codemojex.bot.commands import Menu, command
 from codemojex.bot.filters import PRIVATE
 from codemojex.bot.turn import Turn
 from codemojex.play.actions import hints
+from codemojex.play.actions.types import Touches
 
 
-@command("hint", order=70, players_only=True, takes_arguments=False)
+@command("hint", touches=Touches.CHAT, order=70, players_only=True, takes_arguments=False)
 def hint(turn: Turn) -> None:
     """Ask for a hint, which is always sent in private."""
     if hints.ask(turn.ctx) is None:
@@ -17,7 +18,9 @@ def hint(turn: Turn) -> None:
         turn.reply(turn.texts.hint_in_private())
 
 
-@command("skip", menu=Menu.HIDDEN, senders=PRIVATE, registers=True, takes_arguments=False)
+@command(
+    "skip", touches=Touches.PLAYER, menu=Menu.HIDDEN, senders=PRIVATE, registers=True, takes_arguments=False
+)
 def skip(turn: Turn) -> None:
     """Turn off the tips for newcomers."""
     hints.skip_tips(turn.ctx)

@@ -5,9 +5,10 @@ from __future__ import annotations
 from codemojex.bot.commands import Menu, command
 from codemojex.bot.turn import Turn
 from codemojex.play.actions import pins
+from codemojex.play.actions.types import Touches
 
 
-@command("pin", menu=Menu.ADVANCED, order=50, players_only=True)
+@command("pin", touches=Touches.CHAT, menu=Menu.ADVANCED, order=50, players_only=True)
 def pin(turn: Turn) -> None:
     """Pin a symbol to a position. Without arguments, show the pins."""
     if turn.args:
@@ -17,7 +18,7 @@ def pin(turn: Turn) -> None:
     turn.reply(turn.texts.pinned(slots))
 
 
-@command("unpin", menu=Menu.ADVANCED, order=60, players_only=True)
+@command("unpin", touches=Touches.CHAT, menu=Menu.ADVANCED, order=60, players_only=True)
 def unpin(turn: Turn) -> None:
     """Unpin one position, or all of them."""
     position = None if not turn.args or turn.words[0] == "all" else turn.args[0]

@@ -8,7 +8,7 @@ from datetime import timedelta
 from codemojex.bot.commands import command, only_in_private
 from codemojex.bot.turn import Turn
 from codemojex.play.actions import privacy
-from codemojex.play.actions.types import RateLimitKind, RequestKind
+from codemojex.play.actions.types import RateLimitKind, RequestKind, Touches
 from codemojex.texts.buttons import Menu, menu
 
 _PROMPT_LIFETIME = timedelta(days=1)
@@ -20,6 +20,7 @@ def _cost(argument: str) -> Sequence[RateLimitKind]:
 
 @command(
     "privacy",
+    touches=Touches.OTHERS,
     order=190,
     in_groups=only_in_private,
     cost=_cost,

@@ -10,7 +10,7 @@ from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import Level
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import records
-from codemojex.play.actions.types import PERSONAL_SETTINGS, Period
+from codemojex.play.actions.types import PERSONAL_SETTINGS, Period, Touches
 from codemojex.texts import options
 from codemojex.texts.markup import Html
 
@@ -18,7 +18,7 @@ _CHAT, _GLOBAL = "chat", "global"
 _NUMBER = re.compile(r"[1-9][0-9]{0,17}")
 
 
-@command("stats", menu=Menu.PRIVATE, order=140, players_only=True, pipelined=True)
+@command("stats", touches=Touches.PLAYER, menu=Menu.PRIVATE, order=140, players_only=True)
 def stats(turn: Turn) -> None:
     """Show the player's statistics. ``games [PAGE]`` lists their past games, and ``game ID`` shows one of them."""
     texts = turn.texts
@@ -41,6 +41,7 @@ def stats(turn: Turn) -> None:
 
 @command(
     "top",
+    touches=Touches.PLAYER,
     aliases=["leaderboard"],
     menu=Menu.GROUPS,
     order=130,

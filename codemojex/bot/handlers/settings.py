@@ -11,7 +11,7 @@ from codemojex.game.calendar import format_clock, minute_of_day, read_clock
 from codemojex.game.refusals import AdminsOnly, NotASetting
 from codemojex.play.actions import contests, settings
 from codemojex.play.actions.settings import CurrentSettings
-from codemojex.play.actions.types import PERSONAL_SETTINGS, Setting, settings_of
+from codemojex.play.actions.types import PERSONAL_SETTINGS, Setting, Touches, settings_of
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.buttons import arrange_in_rows, menu
 from codemojex.texts.markup import to_plain_text
@@ -24,6 +24,7 @@ _FIRST_PAGE_SETTINGS = ("level", "clock", "daily", "language")
 
 @command(
     "settings",
+    touches=Touches.CHAT,
     menu=Menu.EVERYWHERE,
     order=180,
     senders=PERSON | ANONYMOUS,
@@ -57,7 +58,7 @@ def _change(turn: Turn, setting: Setting, word: str) -> None:
     except AdminsOnly:
         if not is_from_greeting or setting.name != "daily":
             raise
-        contests.post(turn.ctx)  # anyone may ask for a post, and it leads to the contest
+        contests.post(turn.ctx, by_button=True)  # anyone may ask for a post, and it leads to the contest
         turn.toast(to_plain_text(turn.texts.say("greet-daily-once")), alert=True)
         return
     texts = texts_in(change.language)

@@ -11,7 +11,7 @@ from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import sharing
 from codemojex.play.actions.sharing import SharedResult
-from codemojex.play.actions.types import InlineAnswer
+from codemojex.play.actions.types import InlineAnswer, Touches
 from codemojex.texts.deep_links import daily_link, share_link
 from codemojex.texts.language import rows
 from codemojex.texts.sharing import ShareFormat
@@ -19,7 +19,7 @@ from codemojex.texts.sharing import ShareFormat
 _GAME_ID_OR_DATE = re.compile(r"(?P<id>[1-9][0-9]{0,17})|[0-9]{4}-[0-9]{2}-[0-9]{2}")
 
 
-@command("share", order=150, players_only=True, pipelined=True)
+@command("share", touches=Touches.PLAYER, order=150, players_only=True)
 def share(turn: Turn) -> None:
     """Show a result with a button that sends it to a friend. The arguments are a format, and a game id or a date."""
     share_format: ShareFormat | None = None

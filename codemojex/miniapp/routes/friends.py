@@ -12,9 +12,11 @@ from codemojex.miniapp import serializers
 from codemojex.miniapp.bodies import Body
 from codemojex.miniapp.call import CODE_PATTERN, Call
 from codemojex.miniapp.responses import json_response
+from codemojex.miniapp.routes.games import advice_if_left_out
 from codemojex.miniapp.serializers import Json, links_open_app
-from codemojex.play.actions import friends
+from codemojex.play.actions import contests, friends
 from codemojex.play.actions.types import MAX_FRIENDS, Contact
+from codemojex.texts.contests import membership_lines
 from codemojex.texts.deep_links import daily_link
 from codemojex.texts.markup import to_plain_text
 
@@ -121,4 +123,14 @@ async def _load_friends(call: Call) -> Json:
         "received": contacts(view.received),
         "sent": contacts(view.sent),
         "suggestions": contacts(view.suggestions),
+        "contests": None if view.distribution is None else await _load_contests(call, view.day),
     }
+
+
+async def _load_contests(call: Call, day: str) -> Json:
+    """Return what the chat's result says about the groups of a player who has finished the daily."""
+    listing = await call.run(contests.listing, day)
+    lines = [to_plain_text(line) for line in membership_lines(call.language, *listing)]
+    if (advice := await advice_if_left_out(call)) is not None:
+        lines.insert(0, advice)
+    return {"lines": lines, "can_leave": bool(listing.groups)}

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 import time
-from contextlib import suppress
 from typing import Annotated
 
 from aiohttp import web
@@ -17,10 +16,13 @@ from codemojex.miniapp.bodies import Body, check_choice
 from codemojex.miniapp.call import Call
 from codemojex.miniapp.errors import ApiError
 from codemojex.miniapp.responses import json_response, no_content
+from codemojex.miniapp.serializers import Json
+from codemojex.play.actions import contests
 from codemojex.play.actions.miniapp import games, groups, guesses, views
 from codemojex.play.actions.miniapp.types import Entered, GameSnapshot, Notes
 from codemojex.play.actions.types import RequestedOptions
 from codemojex.texts.deep_links import parse_post_link
+from codemojex.texts.markup import to_plain_text
 
 _IDEMPOTENCY_KEY_PATTERN = re.compile(r"[A-Za-z0-9_-]{8,64}")
 
@@ -64,15 +66,26 @@ async def start_game(call: Call) -> web.Response:
 
 async def start_daily(call: Call) -> web.Response:
     """Start or resume today's daily puzzle. If a group's post opened the app, list the player there."""
-    body = {"game": serializers.game(await call.run(games.daily), call.language)}
-    if (link := parse_post_link(call.launch.start_param)) is not None:
-        with suppress(ApiError):  # someone who is not known to be in the group plays unlisted
-            member = await call.services.groups.member(call.launch, link.token)
-            if not link.joins:
-                await call.services.runner.run(member, groups.play_once)
-            elif await call.services.runner.run(member, groups.play, call.launch.digest):
-                body["joined"] = {"title": member.chat.title or ""}
+    body: Json = {"game": serializers.game(await call.run(games.daily), call.language)}
+    if (link := parse_post_link(call.launch.start_param)) is None:
+        return json_response(body)
+    try:
+        member = await call.services.groups.member(call.launch, link.token)
+    except ApiError:  # someone who is not known to be in the group plays unlisted
+        advice = await advice_if_left_out(call)
+        return json_response(body if advice is None else body | {"left_out": advice})
+    if not link.joins:
+        await call.services.runner.run(member, groups.play_once)
+    elif await call.services.runner.run(member, groups.play, call.launch.digest):
+        body["joined"] = {"title": member.chat.title or ""}
     return json_response(body)
+
+
+async def advice_if_left_out(call: Call) -> str | None:
+    """Return how to join the contest, if the app was opened from the post of a group that does not list the player."""
+    link = parse_post_link(call.launch.start_param)
+    is_left_out = link is not None and await call.run(contests.is_left_out, link.token)
+    return to_plain_text(call.language.say("contest-left-out")) if is_left_out else None
 
 
 async def accept_challenge(call: Call) -> web.Response:

@@ -199,10 +199,9 @@
 
   /** Link to the game that this launch asks for. No link can lead to a group, so its launch offers a solo game. */
   function prepareChatLink() {
-    const linked = new URLSearchParams(initData).get("start_param") || startQuery || "";
-    const payload = linked.startsWith("daily_g_") ? "daily" : linked;
+    const payload = new URLSearchParams(initData).get("start_param") || startQuery || "";
     const isGroup = payload.startsWith("g_");
-    const namesGame = /^(new|daily|(daily|c|r|game|rematch)_\w{1,32})$/.test(payload);
+    const namesGame = /^(new|daily|daily_g_[\w-]{1,56}|(daily|c|r|game|rematch)_\w{1,32})$/.test(payload);
     window.launchTarget = { isGroup, payload: isGroup ? "new" : namesGame ? payload : "play" };
     chatLink.search = `start=${launchTarget.payload}`;
     chatLink.textContent = isGroup ? t("play-solo-in-chat") : t("play-in-chat");

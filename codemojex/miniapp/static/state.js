@@ -24,8 +24,6 @@ const initial = {
   inviter: /** @type {{ token: string, name: string } | null} */ (null),
   /** Whether the player has closed that offer on the board. The ending repeats it. */
   offerDismissed: false,
-  /** The title of the group whose contest this launch has joined. The daily's ending says so. */
-  joinedGroup: /** @type {string | null} */ (null),
   friendToRemove: /** @type {Contact | null} */ (null),
   review: /** @type {Review | "loading" | "failed" | null} */ (null),
   /** The daily reminder setting that the player just chose. Unless null, it overrides the game snapshot's value. */

@@ -96,6 +96,7 @@
  * @property {Contact[]} received
  * @property {Contact[]} sent
  * @property {Contact[]} suggestions
+ * @property {{ lines: string[], can_leave: boolean } | null} [contests]
  */
 
 /**

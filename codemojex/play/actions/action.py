@@ -8,6 +8,7 @@ from functools import update_wrapper
 from typing import Concatenate, Generic, ParamSpec, Protocol, TypeVar
 
 from codemojex.game.refusals import PrivateOnly
+from codemojex.play.actions.touches import Touches
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 
@@ -25,6 +26,7 @@ class Action(Generic[P, R]):
     open_to_banned: bool
     keeps_cache: bool
     read_only: bool
+    touches: Touches
 
     def __post_init__(self) -> None:
         update_wrapper(self, self.apply)
@@ -57,6 +59,7 @@ def action(
     open_to_banned: bool = False,
     keeps_cache: bool = False,
     read_only: bool = False,
+    touches: Touches = Touches.OTHERS,
 ) -> _Decorator:
     """Return a decorator that wraps a function in an `Action`, so that `Runner.run` can run it.
 
@@ -67,9 +70,10 @@ def action(
         keeps_cache: the action changes nothing that the session's `ReadCache` holds, so the cache is not cleared
             afterwards.
         read_only: the action writes nothing for an actor in the Mini App, so it needs no write transaction.
+        touches: whose rows the action writes, if the Mini App runs it. In chat, the `command` declares that.
     """
 
     def decorate(apply: Callable[Concatenate[Context, P], R], /) -> Action[P, R]:
-        return Action(apply, cost, private_only, open_to_banned, keeps_cache, read_only)
+        return Action(apply, cost, private_only, open_to_banned, keeps_cache, read_only, touches)
 
     return decorate

@@ -3,22 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from functools import partial
 
+from codemojex.game.calendar import day_end
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.daily import contestants, contests, posts
-from codemojex.play.daily.contestants import Membership
+from codemojex.play.daily.contestants import Listing, Membership
+from codemojex.play.daily.posts import Request
 from codemojex.play.outbox import cards
+from codemojex.play.rooms import group_links
 from codemojex.play.rooms.rooms import Room
+from codemojex.store.pipelining import run_both
 
 
 @action()
-def post(ctx: Context) -> None:
-    """Post today's daily in the actor's group or topic, or move the post down if it is already there."""
+def post(ctx: Context, *, by_button: bool = False) -> None:
+    """Post today's daily in the actor's group or topic, or move the post down. A button leaves a fresh post alone."""
     ctx.register()
     room = ctx.room()
     contests.activate(ctx.tx, room.id, ctx.now, ctx.rules.tz)
-    _publish(ctx, room, requested=True)
+    _publish(ctx, room, Request.FIND if by_button else Request.MOVE)
 
 
 @action()
@@ -34,9 +39,13 @@ def play(ctx: Context, message_id: int | None = None) -> bool:
     Args:
         message_id: the post whose contest to join. For any other message, it is that of the actor's group or topic.
     """
-    player, room = ctx.register(), _room_of(ctx, message_id)
-    _enter(ctx, _resume(ctx, room, ctx.daily_day()))
-    return contestants.join(ctx.tx, room.id, player.id, ctx.today, ctx.now)
+    player, room = run_both(ctx.tx, ctx.register, partial(_room_of, ctx, message_id))
+    is_new, _ = run_both(
+        ctx.tx,
+        partial(contestants.join, ctx.tx, room.id, player.id, ctx.today, ctx.now),
+        lambda: _enter(ctx, _resume(ctx, room, ctx.daily_day())),
+    )
+    return is_new
 
 
 @action()
@@ -85,6 +94,19 @@ def memberships(ctx: Context) -> list[Membership]:
     return contestants.memberships(ctx.tx, ctx.player_id(), ctx.now)
 
 
+@action(cost=(), keeps_cache=True, read_only=True)
+def listing(ctx: Context, day: str) -> Listing:
+    """Return the groups that list the player, who has finished the daily of ``day``, with their standings."""
+    return contestants.listing(ctx.tx, ctx.actor.id, day, day_end(day, ctx.rules.tz), ctx.now)
+
+
+@action(cost=(), keeps_cache=True, read_only=True)
+def is_left_out(ctx: Context, token: str) -> bool:
+    """Return whether the token from a post's link names a group that does not list the player."""
+    link = group_links.parse(ctx.rules.key, token)
+    return link is not None and not contestants.rooms_listing(ctx.tx, ctx.actor.id, link[0])
+
+
 def _room_of(ctx: Context, message_id: int | None) -> Room:
     # A tap on a message that the bot can no longer access does not name its topic, so the post's row decides.
     pressed = None if message_id is None else posts.find(ctx.tx, ctx.actor.chat.id, message_id)
@@ -110,8 +132,8 @@ def _open_posts(ctx: Context, room: Room, day: str | None = None) -> list[int]:
     return contestants.open_post_ids(ctx.tx, [room.id], ctx.now, day)
 
 
-def _publish(ctx: Context, room: Room, *, requested: bool = False) -> None:
+def _publish(ctx: Context, room: Room, request: Request | None = None) -> None:
     player, rules = ctx.player(), ctx.rules
     ctx.announce(
-        *posts.publish(ctx.tx, room, player, ctx.now, rules.mint, rules.rng, rules.tz, requested=requested)
+        *posts.publish(ctx.tx, room, player, ctx.now, rules.mint, rules.rng, rules.tz, request=request)
     )

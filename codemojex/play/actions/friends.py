@@ -10,6 +10,7 @@ from codemojex.game.calendar import day_in_play
 from codemojex.play.actions.action import action
 from codemojex.play.actions.batching import NotBatched
 from codemojex.play.actions.miniapp.access import require_seat
+from codemojex.play.actions.touches import Touches
 from codemojex.play.context import Context, Session
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
@@ -198,7 +199,7 @@ def remove(ctx: Context, key: str) -> Contact | None:
     return contact
 
 
-@action()
+@action(touches=Touches.PLAYER)
 def link_token(ctx: Context, *, replace: bool = False) -> str:
     """Return the token for the player's link.
 

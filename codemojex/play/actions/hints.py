@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from codemojex.game.pins import with_hints
 from codemojex.play.actions.action import action
 from codemojex.play.aids import drafts, hints
 from codemojex.play.aids.hints import Hint
@@ -26,10 +27,11 @@ def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
     if not (is_private or ctx.actor.in_app) and not rooms.has_private_chat(ctx.tx, player_id):
         return None
     player = ctx.player_in(game)
-    if len(hints.revealed_symbols(ctx.tx, game.id, player.id)) < hints.MAX_HINTS:
+    earlier_hints = hints.revealed_symbols(ctx.tx, game.id, player.id)
+    if len(earlier_hints) < hints.MAX_HINTS:
         ctx.session.rates.charge(player.id, [RateLimitKind.HINT], ctx.at)
-    earlier_slots = drafts.fixed_slots(ctx.tx, game, player.id)
-    hint = hints.ask(ctx.tx, game, player, ctx.now)
+    earlier_slots = with_hints(drafts.load_pins(ctx.tx, game, player.id), earlier_hints)
+    hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.today)
     drafts.place_hint(ctx.tx, game, player.id, hint, earlier_slots)
     data = payloads.Hint(
         symbol=hint.symbol,

@@ -19,6 +19,7 @@ from codemojex.play.actions.batching import NotBatched, SharedTransactions
 from codemojex.play.actions.crowds import CROWD_ACTIONS, Request
 from codemojex.play.actions.miniapp import guesses as app_guesses
 from codemojex.play.actions.miniapp.guesses import AppGuess
+from codemojex.play.actions.touches import Call, Touches, run_together
 from codemojex.play.admission.guesses import Receipt
 from codemojex.play.context import Actor, AfterCommit, Context, Rules, Session
 from codemojex.play.context.rate_limits import RateLimiter, RateLimitKind, Refusal, rates
@@ -35,11 +36,11 @@ GATE_MAX_AGE_S = 2.0
 """How long a process caches the bans and the maintenance mode, and so how long a change takes to apply."""
 
 _ACTION_BATCH_SIZE = 8  # small, because on SQLite each action's statements block the event loop
-_CROWD_BATCH_SIZE = 100  # for guesses and `CROWD_ACTIONS`, whose batches share their statements
-# The pause between batches of guesses or reads. A pause makes batches larger, which saves CPU time: much of the cost is
+_CROWD_BATCH_SIZE = 100  # for batches that share their statements or their round trips
+# The pause between such batches. A pause makes batches larger, which saves CPU time: much of the cost is
 # per batch, and a batch of guesses stays together through the queue, the worker and the event streams.
 _BATCH_INTERVAL_S = 0.04
-# On PostgreSQL a batch of actions mostly waits for round trips, so several batches run concurrently.
+# On PostgreSQL a batch of actions that run one after another mostly waits, so several batches run concurrently.
 _POSTGRES_CONCURRENT_BATCHES = 3
 
 
@@ -54,11 +55,17 @@ class Runner:
         self._limiter = RateLimiter(rates(rules.acts_per_second, guesses))
         self._gate, self._gate_loaded_at = Gate(), -math.inf
         self._may_have_committed = False
-        concurrency = _POSTGRES_CONCURRENT_BATCHES if store.file is None else 1
+        self._pipelines = store.file is None
+        concurrency = _POSTGRES_CONCURRENT_BATCHES if self._pipelines else 1
         commit_writes = partial(self._commit, _call_each)
         self._writes = SharedTransactions(commit_writes, _ACTION_BATCH_SIZE, concurrency=concurrency)
+        self._pipelined_writes = SharedTransactions(
+            partial(self._commit, run_together), _CROWD_BATCH_SIZE, _BATCH_INTERVAL_S
+        )
         self._reads = SharedTransactions(
-            partial(self._read, _call_pipelined), _ACTION_BATCH_SIZE, _BATCH_INTERVAL_S, concurrency
+            partial(self._read, _call_pipelined),
+            _CROWD_BATCH_SIZE if self._pipelines else _ACTION_BATCH_SIZE,
+            _BATCH_INTERVAL_S,
         )
         self._guesses = SharedTransactions(
             partial(self._commit, _submit_all), _CROWD_BATCH_SIZE, _BATCH_INTERVAL_S
@@ -72,7 +79,7 @@ class Runner:
             for crowd in CROWD_ACTIONS
         }
         self._queues: list[SharedTransactions[Any, Any]] = [self._reads, self._writes, self._guesses]
-        self._queues += self._crowds.values()
+        self._queues += [self._pipelined_writes, *self._crowds.values()]
 
     @property
     def waited_s(self) -> float:
@@ -88,6 +95,7 @@ class Runner:
         """Run one action and return its result once it is committed. Concurrent calls share a transaction.
 
         In the Mini App, concurrent calls of one of the `CROWD_ACTIONS` also share their SQL statements.
+        Other calls share their round trips, if they only read or if `Action.touches` allows it.
 
         Raises:
             GuessRefused, GameRefused: the action was refused. What it wrote before refusing is committed.
@@ -106,8 +114,13 @@ class Runner:
             except (GuessRefused, GameRefused) as refusal:
                 return session.rates.charge_refusal(actor.id, action.cost, at, refusal)
 
-        transactions = self._reads if action.read_only and actor.in_app else self._writes
-        result: R | Refusal = await transactions.run(actor.id, work)
+        result: R | Refusal
+        if action.read_only and actor.in_app:
+            result = await self._reads.run(actor.id, work)
+        elif self._pipelines and action.touches is not Touches.OTHERS:
+            result = await self._pipelined_writes.run(actor.id, Call(actor, action.touches, work))
+        else:
+            result = await self._writes.run(actor.id, work)
         return _raise_if_refused(result)
 
     async def submit(self, guess: AppGuess) -> Receipt:

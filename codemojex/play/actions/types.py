@@ -4,6 +4,7 @@ Front ends import them from here, because the modules that define them also writ
 """
 
 from codemojex.game.calendar import MAX_MINUTES, MIN_MINUTES
+from codemojex.play.actions.touches import Touches
 from codemojex.play.context import Actor
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.context.session import Session
@@ -44,6 +45,7 @@ __all__ = [
     "Session",
     "Setting",
     "Tap",
+    "Touches",
     "full_name",
     "language_for",
     "option_words",

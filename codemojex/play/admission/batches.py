@@ -12,7 +12,7 @@ The regular handler, `actions.guesses`, handles every other guess, one at a time
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from enum import Enum, auto
@@ -25,8 +25,7 @@ from codemojex.game.refusals import AlreadySolved, DayOver, GuessRefused, OutOfG
 from codemojex.play.admission.guesses import Guesses, Receipt, Source, Submission
 from codemojex.play.admission.routing import Destination, Intent, classify_intent, destinations
 from codemojex.play.admission.senders import SenderState, senders
-from codemojex.play.people import pseudonyms
-from codemojex.play.people.players import Person, upsert_all
+from codemojex.play.people.players import Person
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.records import fetch
@@ -49,6 +48,7 @@ class PlainMessage:
     at: datetime
     update_id: int
     symbols: Sequence[str]
+    is_reply: bool = False
 
 
 class Skipped(Enum):
@@ -72,14 +72,11 @@ class BatchSnapshot:
         rooms: the rooms, each with its open game. The key of a chat's room is the chat id, and the key of a daily
             puzzle's room is the puzzle's date.
         tz: the DAILY_TZ time zone, which determines the day that a message belongs to.
-        may_have_returning_players: whether an unregistered sender may be a player who had their data erased, and
-            whose earlier guesses must be restored. If so, unregistered senders are left to the regular handler.
     """
 
     senders: Mapping[int, SenderState] = field(default_factory=dict)
     rooms: Mapping[int | str, AnyRow] = field(default_factory=dict)
     tz: str = field(kw_only=True)
-    may_have_returning_players: bool = False
 
     @classmethod
     def of(cls, tx: Connection, messages: Collection[PlainMessage], tz: str) -> BatchSnapshot:
@@ -90,22 +87,13 @@ class BatchSnapshot:
         known_senders = senders(tx, people, lock=True)
         days = {sender.daily for sender in known_senders.values() if sender.daily is not None}
         rooms = _load_rooms(tx, {message.chat.id for message in messages}, days)
-        return cls(
-            known_senders,
-            rooms,
-            len(known_senders) < len(people) and pseudonyms.any_restorable_progress(tx),
-            tz=tz,
-        )
+        return cls(known_senders, rooms, tz=tz)
 
     def read(self, message: PlainMessage) -> Reading:
         """Return the guess that a message submits, or the reason why the fast path refuses or skips it."""
         person, chat = message.person, message.chat
         is_private, sender = chat.id > 0, self.senders.get(person.id, _UNKNOWN_SENDER)
-        if (
-            (is_private or self.may_have_returning_players)
-            if sender is _UNKNOWN_SENDER
-            else not sender.qualifies_for_fast_path(person)
-        ):
+        if is_private if sender is _UNKNOWN_SENDER else not sender.qualifies_for_fast_path(person):
             return Skipped.NEEDS_HANDLER
         room = self.rooms.get(chat.id)
         # `destinations` lists the rooms that the guess could be meant for, and the fast path tries only the first. If
@@ -138,10 +126,14 @@ class BatchSnapshot:
 
 def submit_plain(
     admission: Guesses,
+    register: Callable[[Collection[Person]], object],
     snapshot: BatchSnapshot,
     readings: Sequence[tuple[PlainMessage, Submission | GuessRefused]],
 ) -> list[Receipt | GuessRefused | Skipped]:
     """Submit the guesses that `BatchSnapshot.read` returned, and update their senders' ``seen_at``.
+
+    Args:
+        register: stores the senders who join a group's game with their guess.
 
     Returns:
         The result for each message, in order. `Skipped.NEEDS_HANDLER` means that the daily puzzle is over for the
@@ -153,7 +145,7 @@ def submit_plain(
     new_ids = {each.player_id for each in submissions} - snapshot.senders.keys()
     # The new players are written before `submit_many` locks the games. To avoid deadlocks, every transaction must lock
     # players before games.
-    upsert_all(tx, [people[id] for id in new_ids], now)
+    register([people[id] for id in new_ids])
     results = admission.submit_many(submissions) if submissions else []
     # `submit_many` sets `seen_at` whenever it saves a player's rate limit state, so those players need no second
     # update.

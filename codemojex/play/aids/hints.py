@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from functools import partial
 from random import Random
 from typing import Any, Final
 
@@ -19,7 +20,8 @@ from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
-from codemojex.store.locks import lock_game
+from codemojex.store.locks import keep_game_open
+from codemojex.store.pipelining import run_pipelined
 from codemojex.store.predicates import is_published, is_seat
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, games, guesses, hints, rooms
@@ -33,6 +35,11 @@ _SELECT_HINTS: Final = (
     select(hints.c.symbol, hints.c.position)
     .where(hints.c.game_id == bindparam("game"), hints.c.player_id == bindparam("player"))
     .order_by(hints.c.number)
+)
+_SELECT_OWN_GUESSES: Final = (
+    select(guesses.c.symbols)
+    .where(guesses.c.game_id == bindparam("game"), guesses.c.player_id == bindparam("player"))
+    .order_by(guesses.c.number)
 )
 _SELECT_VISIBLE: Final = select(*guesses.c["game_id", "symbols", "points", "exact", "misplaced"]).where(
     guesses.c.points.is_not(None), ~guesses.c.late, is_published()
@@ -58,8 +65,13 @@ class Hint:
     remaining_count: int
 
 
-def ask(tx: Connection, game: GameView, player: Player, now: datetime) -> Hint:
+def ask(tx: Connection, game: GameView, player: Player, now: datetime, today: str | None = None) -> Hint:
     """Reveal the symbol at the position that `choose_position` picks from the player's visible results.
+
+    The caller must have locked the player's row.
+
+    Args:
+        today: the current day, whose daily takes guesses while the hint is given.
 
     Raises:
         GameOver, DayOver: the game no longer takes guesses, or any further guess would be late.
@@ -67,18 +79,23 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime) -> Hint:
         OutOfGuesses, AlreadySolved: they have no further guess to make, so a hint would be useless.
     """
     # The lock ensures that no hint is given, or charged, after the game is settled.
-    locked_game = lock_game(tx, game.id, now)
-    locked_game.check_open()
-    earlier_hints = revealed_symbols(tx, game.id, player.id)
+    facts = keep_game_open(tx, game.id, game.room_id, now, today)
+    facts.check_open()
+    is_daily = facts.day is not None
+    reads: list[Callable[[], Any]] = [
+        partial(revealed_symbols, tx, game.id, player.id),
+        partial(_own_guesses, tx, game.id, player.id),
+        partial(_is_cracked, tx, game.id, player.id if is_daily else None),
+        partial(_visible_clues, tx, game, player.id),
+    ]
+    earlier_hints, own_guesses, is_cracked, clues = run_pipelined(tx, reads)
     if len(earlier_hints) >= MAX_HINTS:
         raise NoHintsLeft(MAX_HINTS)
-    if _count_guesses(tx, game.id, player.id) >= game.guess_limit:
+    if len(own_guesses) >= game.guess_limit:
         raise OutOfGuesses(game.guess_limit)
-    if locked_game.day is None and _is_cracked(tx, game.id):
-        raise GameOver
-    if locked_game.day is not None and _is_cracked(tx, game.id, player.id):
-        raise AlreadySolved
-    clues, last_guess = _visible_clues(tx, game, player.id), last_guess_of(tx, game.id, player.id)
+    if is_cracked:
+        raise AlreadySolved if is_daily else GameOver
+    last_guess = own_guesses[-1] if own_guesses else None
     position = compute_in_thread(
         lambda: choose_position(game.keyboard, clues, earlier_hints, last_guess, Random)
     )
@@ -94,7 +111,7 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime) -> Hint:
         values = {"number": number, "symbol": symbol, "position": position, "asked_at": now}
         tx.execute(insert(hints).values(game_id=game.id, player_id=player.id, **values))
     # In a shared game, a hint can change everyone's rank.
-    changes.note(tx, changes.game(game.id) if locked_game.day is None else changes.player(player.id))
+    changes.note(tx, changes.player(player.id) if is_daily else changes.game(game.id))
     return Hint(symbol, position, number, MAX_HINTS - number)
 
 
@@ -132,10 +149,8 @@ def hints_in_row(row: AnyRow) -> tuple[RevealedSymbol, ...]:
     )
 
 
-def last_guess_of(tx: Connection, game_id: int, player_id: int) -> str | None:
-    """Return the symbols of a player's latest guess in a game, if any."""
-    query = select(guesses.c.symbols).where(guesses.c.game_id == game_id, guesses.c.player_id == player_id)
-    return tx.execute(query.order_by(guesses.c.number.desc()).limit(1)).scalar_one_or_none()
+def _own_guesses(tx: Connection, game_id: int, player_id: int) -> Sequence[str]:
+    return tx.scalars(_SELECT_OWN_GUESSES, {"game": game_id, "player": player_id}).all()
 
 
 def _is_cracked(tx: Connection, game_id: int, player_id: int | None = None) -> bool:
@@ -148,11 +163,6 @@ def _is_cracked(tx: Connection, game_id: int, player_id: int | None = None) -> b
     )
     query = select(crack if player_id is None else crack.where(guesses.c.player_id == player_id))
     return bool(tx.execute(query).scalar_one())
-
-
-def _count_guesses(tx: Connection, game_id: int, player_id: int) -> int:
-    query = select(func.count()).where(guesses.c.game_id == game_id, guesses.c.player_id == player_id)
-    return tx.execute(query).scalar_one()
 
 
 def _visible_clues(tx: Connection, game: GameView, player_id: int) -> list[Clue]:

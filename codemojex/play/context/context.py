@@ -98,20 +98,16 @@ class Context:
         return day if guess_count and not has_finished else self.today
 
     def register(self) -> Player:
-        """Return the actor as a player, creating their row if necessary.
-
-        Call this only when the person has explicitly asked to take part. A player who was forgotten gets their guesses
-        in open games back, so deleting their data does not reset a game.
+        """Return the actor as a player, creating their row if necessary; see `Session.register`.
 
         Raises:
             NotAPlayer: the actor is anonymous.
         """
         if (player := self._cached_player()) is not None:
             return player
-        player = players.upsert_player(self.tx, self._person(), self.now, private=self._proves_reachable)
-        if player.created_at == self.now:
-            pseudonyms.restore_progress(self.tx, {self.rules.mark(player.id): player.id}, self.now)
-        return self._cache_player(player)
+        person = self._person()
+        registered = self.session.register([person], [person.id] if self._proves_reachable else [])
+        return self._cache_player(registered[person.id])
 
     def find_player(self) -> Player | None:
         """Return the actor as a player and update their row, or return None if they are not registered.

@@ -13,7 +13,7 @@ from codemojex.game.refusals import GameRefused, GuessRefused, NoSuchGame, NotAP
 from codemojex.play.context.context import Context
 from codemojex.play.context.rate_limits import Refusal
 from codemojex.play.context.session import Session
-from codemojex.play.people import players, preferences, pseudonyms
+from codemojex.play.people import players, preferences
 from codemojex.play.people.players import Person
 from codemojex.play.rooms import games, members
 from codemojex.play.rooms.games import GameView
@@ -45,7 +45,7 @@ class Movers:
         Args:
             moves: each actor's context, and the id of the game that they make the move in.
         """
-        tx, now = session.tx, session.now
+        tx = session.tx
         lock_players = partial(players.lock_all, tx, {ctx.actor.id for ctx, _ in moves})
         read_games = partial(games.with_rooms, tx, {game_id for _, game_id in moves})
         stored, (games_by_id, rooms) = run_both(tx, lock_players, read_games)
@@ -68,14 +68,11 @@ class Movers:
                 people[actor.id] = actor.person
             except (GuessRefused, GameRefused) as refusal:
                 refusals[index] = refusal
-        players.upsert_all(tx, people.values(), now)
+        session.register(people.values())
         # Even a refused move in a private chat shows that the player has not blocked the bot.
         private_ids = {ctx.actor.id for ctx, _ in moves if ctx.actor.chat.id == ctx.actor.id}
         players.mark_reachable(
             tx, *(id for id, row in stored.items() if row.unreachable and id in private_ids)
-        )
-        pseudonyms.restore_progress(
-            tx, {session.rules.mark(id): id for id in people if id not in stored}, now
         )
         unchecked_ids = frozenset(
             id for id, row in stored.items() if not preferences.checks_drafts(row.settings)

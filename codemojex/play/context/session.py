@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass, field
 from datetime import datetime
 
@@ -14,7 +15,9 @@ from codemojex.play.context.effects import Effects
 from codemojex.play.context.rate_limits import RateCheck
 from codemojex.play.context.rules import Rules
 from codemojex.play.outbox.once import record_if_new
+from codemojex.play.people import players, pseudonyms
 from codemojex.play.people.access import Gate
+from codemojex.play.people.players import Person, Player
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +43,20 @@ class Session:
     def guesses(self) -> Guesses:
         """The `Guesses` instance that admits guesses in this transaction."""
         return Guesses(self.tx, self.now, self.rules.mint, self.rules.limits, self.rules.tz)
+
+    def register(self, people: Collection[Person], reachable_ids: Collection[int] = ()) -> dict[int, Player]:
+        """Create or update the players for different people, and return them by id. Every new player is stored here.
+
+        Call this only for people who have explicitly asked to take part. A player who was forgotten gets their guesses
+        in open games back, so deleting their data does not reset a game.
+
+        Args:
+            reachable_ids: those whose request proves that the bot may send them private messages.
+        """
+        registered = players.upsert_all(self.tx, people, self.now, reachable_ids)
+        new_ids = [id for id, player in registered.items() if player.created_at == self.now]
+        pseudonyms.restore_progress(self.tx, {self.rules.mark(id): id for id in new_ids}, self.now)
+        return registered
 
     def check_access(
         self, actor_id: int, *, private: bool, open_to_banned: bool = False, in_app: bool = False

@@ -6,7 +6,7 @@ player there, and their private result names the groups that list them.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Mapping, Sequence
 from datetime import datetime, timedelta
 from functools import cache
 from typing import Any, NamedTuple
@@ -51,6 +51,13 @@ class Standing(NamedTuple):
 
     rank: int
     finishers: int
+
+
+class Listing(NamedTuple):
+    """What a player's result in a daily says about their groups; see `memberships` and `standings`."""
+
+    groups: Sequence[Membership] = ()
+    standings: Mapping[int, Standing | None] = {}
 
 
 def join(tx: Connection, room_id: int, player_id: int, day: str, now: datetime) -> bool:
@@ -107,6 +114,12 @@ def memberships(tx: Connection, player_id: int, now: datetime, day: str | None =
         )
         for row in rows
     ]
+
+
+def listing(tx: Connection, player_id: int, day: str, until: datetime, now: datetime) -> Listing:
+    """Return the groups and standings of a player who has finished the daily of ``day``, which ends at ``until``."""
+    groups = memberships(tx, player_id, now, day)
+    return Listing(groups, standings(tx, player_id, day, until) if groups else {})
 
 
 def standings(tx: Connection, player_id: int, day: str, until: datetime) -> dict[int, Standing | None]:

@@ -9,7 +9,8 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Collection
-from datetime import datetime
+from datetime import datetime, timedelta
+from enum import Enum, auto
 from functools import cache
 from typing import Any, NamedTuple
 
@@ -21,6 +22,7 @@ from codemojex.game.secret import RandomSource
 from codemojex.play.daily import contestants, contests, daily
 from codemojex.play.daily.contests import IS_POST_IN_ROOM, POST_ID
 from codemojex.play.outbox import cards, once
+from codemojex.play.outbox.cards import Card
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.people import preferences
@@ -33,6 +35,16 @@ from codemojex.store.schema import contestants as contestants_
 from codemojex.store.statements import in_list, pair_in_list, upsert
 
 MAX_IDLE_POSTS = 7
+FRESH_PERIOD = timedelta(minutes=5)
+
+
+class Request(Enum):
+    """What a member's request does to a post that the group already has."""
+
+    MOVE = auto()
+    """It moves to the end of the chat."""
+    FIND = auto()
+    """It moves only after `FRESH_PERIOD`, because a crowd presses one button while others reach for the post's."""
 
 
 class PostRef(NamedTuple):
@@ -51,7 +63,7 @@ def publish(
     rng: RandomSource,
     tz: str,
     *,
-    requested: bool = False,
+    request: Request | None = None,
     notifies: bool = False,
 ) -> list[NoticeRef]:
     """Post today's daily in a group or topic, unless it is already posted there.
@@ -59,7 +71,7 @@ def publish(
     Args:
         opener: opens the daily if no player has requested it yet.
         tz: DAILY_TZ.
-        requested: a member asked for the post, so an existing one moves to the end of the chat.
+        request: how a member asked for the post, if one did.
         notifies: the post arrives with a notification. An existing one is sent again for that, unless it was deleted.
     """
     if room.chat_id is None:
@@ -73,11 +85,15 @@ def publish(
         contests.count_closed_days(tx, room.id, now, tz)
     if notifies:
         return [] if post.topic == cards.DELETED_POST else cards.repost_in_bulk(tx, mint, now, post)
-    if requested:
+    if request is Request.MOVE or (request is Request.FIND and _is_out_of_sight(tx, post, now)):
         notice = cards.repost(tx, mint, now, post.id)
-    else:
-        notice = cards.refresh(tx, mint, now, post.id) if post.message_id is None else None
+    else:  # an edit of a requested post also shows whether the group has deleted it
+        notice = cards.refresh(tx, mint, now, post.id) if request or post.message_id is None else None
     return [] if notice is None else [notice]
+
+
+def _is_out_of_sight(tx: Connection, post: Card, now: datetime) -> bool:
+    return post.topic == cards.DELETED_POST or (cards.last_moved_at(tx, post.id) or now) < now - FRESH_PERIOD
 
 
 def publish_scheduled(

@@ -14,7 +14,7 @@ from sqlalchemy import Connection
 
 from codemojex.game.calendar import day_before
 from codemojex.game.friends import Progress
-from codemojex.play.daily.contestants import Membership, Standing, memberships, standings
+from codemojex.play.daily.contestants import Membership, Standing, listing
 from codemojex.play.friends import comparison, friendships, links
 from codemojex.play.friends.comparison import FriendResult
 from codemojex.play.friends.friendships import Contact
@@ -86,14 +86,14 @@ def _complete_report(tx: Connection, notice: Notice) -> Notice | None:
 
 
 def _result_news(tx: Connection, player_id: int, day: str, ends_at: datetime, now: datetime) -> News:
-    groups = memberships(tx, player_id, now, day)
+    groups, standings = listing(tx, player_id, day, ends_at, now)
     return News(
         comparison.compare(tx, player_id, day),
         distribution=comparison.distribution(tx, day),
         requests=friendships.received_requests(tx, player_id),
         invitation=links.open_invitation(tx, player_id, day, now),
         groups=groups,
-        standings=standings(tx, player_id, day, ends_at) if groups else {},
+        standings=standings,
     )
 
 

@@ -31,6 +31,7 @@ from codemojex.play.results.seasons import EndedGame
 from codemojex.play.results.standings import Standings
 from codemojex.play.rooms.games import EndReason
 from codemojex.store import changes
+from codemojex.store.locks import lock_room
 from codemojex.store.postgres import plan_each_call
 from codemojex.store.predicates import is_crack, is_waiting
 from codemojex.store.schema import IS_ENDING, AnyRow, games, guesses, rooms
@@ -124,6 +125,7 @@ def close(tx: Connection, game: AnyRow, now: datetime, mint: Mint, tz: str) -> C
     if len(unscored_ids) == _MAX_GUESSES_SCORED:
         return ClosedDaily(None, None, refs)
 
+    lock_room(tx, game.room_id)  # a hint that is being given must count in its player's result
     crack = tx.execute(_SELECT_FIRST_CRACK, params).one_or_none()
     reason = EndReason.DAY_OVER if crack is None else EndReason.CRACKED
     last_guess_at = tx.scalar(_SELECT_LAST_GUESS_TIME, params) or now

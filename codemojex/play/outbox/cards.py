@@ -550,6 +550,19 @@ _NOTICE_IS_FOR_CARD = (notices.c.game_id == bindparam("game")) & (notices.c.card
 _SELECT_SENT_NOTICE = select(notices.c.id).where(_NOTICE_IS_FOR_CARD, notices.c.sent_at.is_not(None)).limit(1)
 
 
+def last_moved_at(tx: Connection, card_id: int) -> datetime | None:
+    """Return when a card was last asked to appear as a new message. Return None if it has never been."""
+    return tx.scalar(_SELECT_LAST_MOVE, {"card": card_id})
+
+
+_SELECT_LAST_MOVE = select(
+    func.coalesce(
+        func.max(notices.c.created_at).filter(notices.c.data == dump_data(REPOST)),
+        func.min(notices.c.created_at),
+    )
+).where(notices.c.card_id == bindparam("card"))
+
+
 def claim(tx: Connection, snapshots: Collection[Card], now: datetime) -> dict[int, Card]:
     """Lock these cards and set their ``shown_at`` to ``now``.
 

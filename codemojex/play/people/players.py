@@ -8,7 +8,7 @@ from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, bindparam, null, select, true, update
+from sqlalchemy import Connection, bindparam, case, null, select, true, update
 
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, UtcDateTime, players
@@ -79,11 +79,7 @@ def upsert_player(tx: Connection, person: Person, now: datetime, *, private: boo
         private: they sent a private message, so they are reachable again. A player who has blocked the bot can still
             be seen in a group.
     """
-    profile = profile_of(person) | {"seen_at": now}
-    result = tx.execute(
-        _upsert_player(tx.dialect.name, private), {"id": person.id, "created_at": now, **profile}
-    )
-    return Player(id=person.id, **result.one()._mapping, **profile)
+    return upsert_all(tx, [person], now, [person.id] if private else [])[person.id]
 
 
 def update_player(tx: Connection, person: Person, now: datetime, *, private: bool) -> Player | None:
@@ -94,13 +90,19 @@ def update_player(tx: Connection, person: Person, now: datetime, *, private: boo
     return None if row is None else Player(id=person.id, **row._mapping, **profile)
 
 
-def upsert_all(tx: Connection, people: Collection[Person], now: datetime) -> None:
-    """Create or update the players for different people, in id order and in one statement."""
-    if people:
-        rows = [
-            {"id": person.id, **profile_of(person)} for person in sorted(people, key=lambda each: each.id)
-        ]
-        tx.execute(_upsert_players(tx.dialect.name), {"people": rows, "now": now})
+def upsert_all(
+    tx: Connection, people: Collection[Person], now: datetime, reachable_ids: Collection[int] = ()
+) -> dict[int, Player]:
+    """Call `upsert_player` for different people, in id order and in one statement. Return the players by id."""
+    profiles = {person.id: profile_of(person) for person in people}
+    rows = [{"id": id, **profiles[id]} for id in sorted(profiles)]
+    params = {"people": rows, "now": now, "reachable": reachable_ids}
+    return {
+        id: Player(id, **profiles[id], created_at=created_at, seen_at=now, mode=mode, daily=daily)
+        for id, created_at, mode, daily in (
+            tx.execute(_upsert_players(tx.dialect.name), params) if rows else ()
+        )
+    }
 
 
 def lock_all(tx: Connection, ids: Collection[int]) -> dict[int, AnyRow]:
@@ -154,17 +156,6 @@ _MARK_UNREACHABLE = (
 
 
 @cache
-def _upsert_player(dialect: str, private: bool) -> Any:
-    """Build a statement that inserts or updates a player, and returns their creation time, mode and current daily."""
-    statement = upsert(dialect, players)
-    changes = {name: statement.excluded[name] for name in _PROFILE_COLUMNS}
-    if private:
-        changes["unreachable_at"] = null()
-    statement = statement.on_conflict_do_update(index_elements=["id"], set_=changes)
-    return statement.returning(*_RETURNED_COLUMNS)
-
-
-@cache
 def _upsert_players(dialect: str) -> Any:
     names = ("id", "first_name", "last_name", "username", "language")
     row = rows_from_json(dialect, "people", **{name: players.c[name].type for name in names})
@@ -172,7 +163,9 @@ def _upsert_players(dialect: str) -> Any:
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
     statement = upsert(dialect, players).from_select(list(row), select(*row.values()).where(true()))
     changes = {name: statement.excluded[name] for name in _PROFILE_COLUMNS}
-    return statement.on_conflict_do_update(index_elements=["id"], set_=changes)
+    changes["unreachable_at"] = case((~in_list(players.c.id, "reachable"), players.c.unreachable_at))
+    statement = statement.on_conflict_do_update(index_elements=["id"], set_=changes)
+    return statement.returning(players.c.id, *_RETURNED_COLUMNS)
 
 
 _SELECT_PLAYER = select(*(players.c[name] for name in Player.__dataclass_fields__)).where(

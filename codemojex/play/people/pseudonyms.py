@@ -13,7 +13,7 @@ import secrets
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 
-from sqlalchemy import Connection, delete, exists, insert, select, union, update
+from sqlalchemy import Connection, delete, insert, select, union, update
 
 from codemojex.store import changes
 from codemojex.store.locks import lock_games
@@ -92,12 +92,6 @@ def has_progress(tx: Connection, mark: str) -> bool:
     return tx.execute(_SELECT_GAMES_BY_MARKS, {"marks": [mark]}).first() is not None
 
 
-def any_restorable_progress(tx: Connection) -> bool:
-    """Return whether any forgotten player has restorable progress."""
-    return bool(tx.execute(_SELECT_ANY_LINK).scalar_one())
-
-
 _SELECT_GAMES_BY_MARKS = select(pseudonyms.c.game_id, pseudonyms.c.mark).where(
     in_list(pseudonyms.c.mark, "marks")
 )
-_SELECT_ANY_LINK = select(exists(select(pseudonyms.c.game_id)))

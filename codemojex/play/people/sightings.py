@@ -72,9 +72,10 @@ def record(tx: Connection, observed: Sequence[Sighting], instances: Mapping[int,
     if not chat_ids:
         return
     groups = tx.execute(_SELECT_GROUPS, {"chats": chat_ids}).all()
-    for group in groups:
-        if instances.get(group.id, group.instance) != group.instance:
-            tx.execute(update(chats).where(chats.c.id == group.id).values(instance=instances[group.id]))
+    if changed_ids := [
+        group.id for group in groups if instances.get(group.id, group.instance) != group.instance
+    ]:
+        tx.execute(_SET_INSTANCE, [{"chat": id, "new": instances[id]} for id in changed_ids])
 
     supergroup_ids = {group.id: group.moved_to for group in groups if group.moved_to is not None}
     latest: dict[tuple[str, int], Sighting] = {}
@@ -128,6 +129,7 @@ _SELECT_GROUPS = (
     .where(in_list(chats.c.id, "chats"))
     .order_by(chats.c.id)
 )
+_SET_INSTANCE = update(chats).where(chats.c.id == bindparam("chat")).values(instance=bindparam("new"))
 _SELECT_SIGHTINGS = select(sightings.c.mark, sightings.c.chat_id, sightings.c.presence).where(
     in_list(sightings.c.mark, "marks"), sightings.c.seen_at > bindparam("since")
 )

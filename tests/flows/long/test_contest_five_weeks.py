@@ -95,3 +95,32 @@ async def test_five_people_play_for_five_weeks_without_typing_a_command(game, va
     for player in players[:4]:
         assert sum(has_message(text, "contest-first-result") for text in player.alone.chat.texts) == 1
     assert await scan.look() == []
+
+
+async def test_a_group_that_plays_only_in_the_app_is_warned_and_keeps_its_posts(game):
+    group = await game.group("Fruit", *NAMES[:3])
+    players, warned_on = list(group.participants.values()), []
+    group.group.hide_members()
+    await group.cy.presses(group.buttons[0])
+
+    for day in range(DAYS):
+        is_warned = False
+        for place, player in enumerate(players, 1):
+            app = await (player.alone if day else player).open_app()
+            await app.daily()
+            await finish_in_app(app, place)
+            ending = "\n".join((await app.client.call("GET", "api/friends"))["friends"]["contests"]["lines"])
+            rank = message_text("rank", n=place, of=place)
+            assert message_text("contest-standing", n=place, group="Fruit", rank=rank) in ending, day
+            assert has_message(ending, "contest-first-result") == (day == 0)
+            if has_message(ending.splitlines()[0], "contest-lapsing", groups="Fruit"):
+                is_warned = True
+                await player.presses(PLAY)
+        warned_on += [day] * is_warned
+        await game.pass_time(hours=9)
+        assert listed(group.last) == NAMES[:3], day
+        await game.pass_time(hours=15, minutes=0 if day else 40)
+
+    assert warned_on == [27]
+    assert await member_names(game) == NAMES[:3]
+    assert [player.alone.chat.texts for player in players] == [[]] * 3

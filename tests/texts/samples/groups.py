@@ -17,7 +17,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
     return [
         texts.board_moved(),
         texts.contest_lapsed(name),
-        *map(texts.say, ("contest-joined", "contest-not-member")),
+        *map(texts.say, ("contest-joined", "contest-not-member", "contest-posted", "contest-left-out")),
         *(texts.contest_offer(subject)[0] for subject in OFFERS),
         *(text for size in (0, 1, 2_000) for text in _contest(texts, name, size)),
     ]

@@ -15,11 +15,10 @@ import { open, receive, refreshSession, setCurrentGame } from "./sync.js";
  * @param {string} method
  * @param {string} path
  * @param {object} [body]
- * @returns {Promise<{ game: Game | null, status?: string, joined?: { title: string } }>}
+ * @returns {Promise<{ game: Game | null, status?: string, left_out?: string }>}
  */
 export async function enter(method, path, body) {
   const response = await call(method, path, body);
-  if (response.joined) update({ joinedGroup: response.joined.title });
   if (response.game) {
     open(response.game);
     // Starting a solo game changes only the session's current game, so the session need not be fetched again.
@@ -28,6 +27,7 @@ export async function enter(method, path, body) {
     else refreshSession(false);
   }
   if (response.status === "still_playing") toast(t("finish-first"));
+  if (response.left_out) toast(response.left_out);
   return response;
 }
 

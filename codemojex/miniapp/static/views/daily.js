@@ -1,13 +1,14 @@
-/** The cards shown after the daily puzzle: how all players did, and the countdown with the reminder switch. */
+/** The cards shown after the daily puzzle: the player's groups, how all players did, and the reminder switch. */
 
+import { openChat } from "../actions/chat.js";
 import { setReminder } from "../actions/settings.js";
-import { formatDuration, formatNumber, isolate, t } from "../i18n.js";
+import { formatDuration, formatNumber, t } from "../i18n.js";
 import { msUntil } from "../net/api.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
-import { card, spoken, toggle } from "./controls.js";
+import { button, card, spoken, toggle } from "./controls.js";
 
-/** @import { DailyResult, Friends } from "../types.js" */
+/** @import { DailyResult, Friends, Game } from "../types.js" */
 
 const MIN_COLUMNS = 8;
 const MIN_PLAYERS = 5; // a chart of fewer says nothing
@@ -23,10 +24,20 @@ export function dailyCard({ next_at: nextAt, reminder }) {
   );
 }
 
-/** Tell a player who has just joined a group's contest that the group sees their results, and how to leave. */
-export function contestNote() {
-  if (state.joinedGroup === null) return null;
-  return h("p.muted.small.centered", {}, t("contest-joined", { group: isolate(state.joinedGroup) }));
+/**
+ * Show the player's rank in their groups, any warning about a membership, and the way to leave.
+ * @param {Game} game
+ */
+export function contestCard({ day }) {
+  const { friends } = state;
+  const contests = friends && friends !== "failed" && friends.day === day && friends.contests;
+  if (!contests || !(contests.can_leave || contests.lines.length)) return null;
+  return h(
+    "section.card",
+    { key: "contests", "aria-label": t("my-groups") },
+    contests.lines.map((line) => h("p.small", {}, line)),
+    contests.can_leave && button("quiet", t("my-groups"), () => openChat("groups")),
+  );
 }
 
 /**

@@ -10,7 +10,7 @@ import { h } from "../ui/dom.js";
 import { reducedMotion } from "../ui/effects.js";
 import { headline, isVictory, winningGuessNumber } from "../wording.js";
 import { button, card, emoji, screenTitle } from "./controls.js";
-import { contestNote, dailyCard } from "./daily.js";
+import { contestCard, dailyCard } from "./daily.js";
 import { duelCard } from "./duel.js";
 import { endingOffers, friendsCards } from "./friends.js";
 import { finalHistory } from "./history.js";
@@ -37,8 +37,8 @@ export function ending(game, result) {
       "div.scroll",
       {},
       hero(game, result),
-      result.daily && contestNote(),
       isNew && daily,
+      result.daily && contestCard(game),
       duelCard(game, result),
       standings(game),
       h("div.stack", {}, endingOffers(game), game.kind === "daily" && friendsCards(game)),

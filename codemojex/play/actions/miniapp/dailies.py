@@ -6,16 +6,16 @@ This leaves the same rows as `actions.daily.start` does for each of them.
 from __future__ import annotations
 
 import secrets
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from codemojex.game.refusals import DayOver
 from codemojex.play.actions.miniapp.access import game_snapshots, in_private
-from codemojex.play.admission.senders import SenderState, senders
+from codemojex.play.admission.senders import senders
 from codemojex.play.context import Actor, Context, Session
 from codemojex.play.context.rate_limits import Refusal
 from codemojex.play.daily import daily
 from codemojex.play.outbox import cards
-from codemojex.play.people import players, pseudonyms
+from codemojex.play.people import players
 from codemojex.play.rooms import games, rooms
 from codemojex.play.views.miniapp import profiles
 from codemojex.play.views.miniapp.snapshots import GameSnapshot
@@ -29,7 +29,7 @@ def open_many(session: Session, contexts: Sequence[Context]) -> list[GameSnapsho
     tx, tz = session.tx, session.rules.tz
     context_by_id = {ctx.actor.id: in_private(ctx) for ctx in contexts}
     stored = senders(tx, context_by_id.keys(), lock=True)
-    _register(session, [ctx.actor for ctx in context_by_id.values()], stored)
+    _register(session, [ctx.actor for ctx in context_by_id.values()])
     begun_days = {id: stored[id].daily if id in stored else None for id in context_by_id}
     attempts = profiles.daily_attempts(
         tx, {(id, day) for id, ctx in context_by_id.items() for day in (ctx.today, begun_days[id]) if day}
@@ -53,14 +53,11 @@ def open_many(session: Session, contexts: Sequence[Context]) -> list[GameSnapsho
     return [outcomes[ctx.actor.id] for ctx in contexts]
 
 
-def _register(session: Session, actors: Sequence[Actor], stored: Mapping[int, SenderState]) -> None:
+def _register(session: Session, actors: Sequence[Actor]) -> None:
     """Store the players and their private rooms, as `Context.register` and `Context.room` do."""
     tx, now = session.tx, session.now
-    players.upsert_all(tx, [actor.person for actor in actors if actor.person is not None], now)
-    new_ids = [actor.id for actor in actors if actor.id not in stored]
-    pseudonyms.restore_progress(tx, {session.rules.mark(id): id for id in new_ids}, now)
-    blocked_ids = {id for id, sender in stored.items() if not sender.reachable}
-    players.mark_reachable(tx, *(actor.id for actor in actors if actor.reachable and actor.id in blocked_ids))
+    people = [actor.person for actor in actors if actor.person is not None]
+    session.register(people, [actor.id for actor in actors if actor.reachable])
     # Without this mark, the private room that is created next would suggest that the bot can message them.
     unproven_ids = {actor.id for actor in actors if not actor.reachable}
     players.mark_all_unreachable(tx, unproven_ids - rooms.with_private_chat(tx, unproven_ids), now)

@@ -36,6 +36,7 @@ from codemojex.play.actions.miniapp.access import (
     snapshot,
 )
 from codemojex.play.actions.sharing import SharedResult
+from codemojex.play.actions.touches import Touches
 from codemojex.play.aids import hints as given_hints
 from codemojex.play.aids import notes as stored_notes
 from codemojex.play.context import Context, Session
@@ -73,7 +74,7 @@ class Entered:
     status: EntryStatus
 
 
-@action()
+@action(touches=Touches.CHAT)
 def start(
     ctx: Context, requested_options: RequestedOptions, in_group: bool = False, solo: bool = False
 ) -> GameSnapshot:
@@ -105,7 +106,7 @@ def daily(ctx: Context) -> GameSnapshot:
     return only_result(dailies.open_many(ctx.session, [ctx]))
 
 
-@action(cost=challenges.accept.cost)
+@action(cost=challenges.accept.cost, touches=Touches.CHAT)
 def accept(ctx: Context, code: str) -> Entered:
     """Accept a friend's challenge. See `challenges.accept` for refusals."""
     with in_private(ctx) as chat_ctx:
@@ -124,7 +125,7 @@ def rematch(ctx: Context, game_id: int) -> Entered:
         return _enter_challenge(chat_ctx, lambda: challenges.rematch(chat_ctx, game_id))
 
 
-@action()
+@action(touches=Touches.PLAYER)
 def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
     """Take the hint with this 1-based number, unless the player already has it.
 
@@ -145,7 +146,7 @@ def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
     return snapshot(ctx, game_id)
 
 
-@action(cost=(RateLimitKind.TAP,))
+@action(cost=(RateLimitKind.TAP,), touches=Touches.PLAYER)
 def save_notes(ctx: Context, game_id: int, notes: Notes) -> None:
     """Replace the player's notes on an open game.
 
@@ -173,7 +174,7 @@ def give_up(ctx: Context, game_id: int) -> GameSnapshot:
     return snapshot(ctx, game_id)
 
 
-@action()
+@action(touches=Touches.PLAYER)
 def share(ctx: Context, game_id: int) -> SharedResult:
     """Return the player's result in a game.
 

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from codemojex.play.actions import contests
 from codemojex.play.actions.action import action
+from codemojex.play.actions.touches import Touches
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import contestants
@@ -11,6 +14,7 @@ from codemojex.play.people import sightings
 from codemojex.play.people.sightings import Evidence, Presence, Sighting
 from codemojex.play.rooms import group_links
 from codemojex.play.rooms.rooms import ChatRef
+from codemojex.store.pipelining import run_both
 
 
 @action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
@@ -26,14 +30,14 @@ def find(ctx: Context, token: str) -> tuple[ChatRef, Evidence] | None:
     return group, sightings.find_evidence(ctx.tx, ctx.rules.mark(ctx.actor.id), group.id, link[0], ctx.now)
 
 
-@action(cost=(), keeps_cache=True)
+@action(cost=(), keeps_cache=True, touches=Touches.PLAYER)
 def record_presence(ctx: Context, group_id: int, presence: Presence) -> None:
     """Store Telegram's answer about the actor's membership of a group."""
     sightings.record(ctx.tx, [Sighting(ctx.rules.mark(ctx.actor.id), group_id, presence)], {}, ctx.now)
     ctx.announce(*contestants.observe(ctx.tx, ctx.rules.mint, ctx.now, {(ctx.actor.id, group_id): presence}))
 
 
-@action(cost=())
+@action(cost=(), touches=Touches.PLAYER)
 def play(ctx: Context, launch_digest: str) -> bool:
     """Treat a launch from a daily post as one tap on its Play button. The actor must be a member of the group.
 
@@ -44,12 +48,11 @@ def play(ctx: Context, launch_digest: str) -> bool:
     """
     if not sightings.record_launch(ctx.tx, launch_digest, ctx.actor.chat.id, ctx.now):
         return False
-    has_joined = contests.play(ctx)
-    _renew_membership(ctx)
+    has_joined, _ = run_both(ctx.tx, partial(contests.play, ctx), partial(_renew_membership, ctx))
     return has_joined
 
 
-@action(cost=())
+@action(cost=(), touches=Touches.PLAYER)
 def play_once(ctx: Context) -> None:
     """Like `play`, but list the actor for one day, as the link on an earlier release's post promised."""
     contests.play_once(ctx)

@@ -51,7 +51,7 @@ def submit(ctx: Context, game_id: int, key: str, symbols: Sequence[str]) -> Rece
 def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt | Refusal]:
     """Admit guesses in order, and add their jobs to the session's effects. The caller charges `RateLimitKind.GUESS`.
 
-    The number of SQL statements is constant, unless a player is new, has a new name, or switches to or from the daily.
+    The number of SQL statements is constant, unless a player switches to or from the daily.
     A repeated key returns its first receipt, whatever has happened to the game since. Its job is enqueued again, in
     case the process that admitted the guess died before enqueuing it.
 
@@ -125,11 +125,14 @@ def _check_app_guess(
 
 
 def _register(session: Session, actors: Sequence[Actor], known_senders: Mapping[int, SenderState]) -> None:
-    """Store the players who are new or have changed, in id order."""
-    for actor in sorted(actors, key=lambda actor: actor.id):
-        sender = known_senders.get(actor.id)
-        if sender is None or actor.person is None or sender.profile != players.profile_of(actor.person):
-            Context(session, actor).register()
+    """Store the players who are new or have changed."""
+    changed = {
+        actor.id: actor.person
+        for actor in actors
+        if actor.person
+        and known_senders.get(actor.id, SenderState()).profile != players.profile_of(actor.person)
+    }
+    session.register(changed.values(), [actor.id for actor in actors if actor.private and actor.reachable])
 
 
 def _update_routing(session: Session, seat: Seat, known_senders: dict[int, SenderState]) -> None:

@@ -12,6 +12,7 @@ from typing import Literal
 from codemojex.play.actions import daily, settings
 from codemojex.play.actions.action import action
 from codemojex.play.actions.miniapp.access import in_private
+from codemojex.play.actions.touches import Touches
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import reminders
@@ -37,7 +38,7 @@ def show(ctx: Context) -> AppSettings:
     return AppSettings(values, _load_reminder(ctx))
 
 
-@action()
+@action(touches=Touches.PLAYER)
 def change(ctx: Context, values: Mapping[str, str]) -> AppSettings:
     """Change the named settings.
 
@@ -51,7 +52,7 @@ def change(ctx: Context, values: Mapping[str, str]) -> AppSettings:
     return show(ctx)
 
 
-@action()
+@action(touches=Touches.PLAYER)
 def set_reminder(
     ctx: Context, enabled: bool, time_zone: str | None = None, minute: int | Literal["usual"] | None = None
 ) -> Reminder:
@@ -80,7 +81,7 @@ def set_reminder(
     return reminder
 
 
-@action(cost=())
+@action(cost=(), touches=Touches.PLAYER)
 def resume_messages(ctx: Context) -> None:
     """Record that the bot may send the player private messages."""
     players.mark_reachable(ctx.tx, ctx.actor.id)

@@ -330,7 +330,7 @@ app-player-count =
        *[other] { $players } players
     }
 app-daily-next = until the next puzzle
-app-contest-joined = You've joined the contest in { $group }, which sees your result every day. To leave, send /daily to me and tap My groups.
+app-my-groups = My groups
 app-daily-play-new = Play today's puzzle
 app-remind = Remind me daily
 app-reminder-needs-access = To get reminders, allow the bot to message you.

@@ -329,7 +329,7 @@ app-player-count =
        *[other] { $players } personas
     }
 app-daily-next = para el próximo reto
-app-contest-joined = Ya participas en el torneo de { $group }, que verá tu resultado cada día. Para salir, envíame /daily y toca Mis grupos.
+app-my-groups = Mis grupos
 app-daily-play-new = Jugar el reto de hoy
 app-remind = Avisarme cada día
 app-reminder-needs-access = Para recibir recordatorios, permite que el bot te escriba.

@@ -332,7 +332,7 @@ app-player-count =
        *[other] { $players } pessoas
     }
 app-daily-next = até o próximo enigma
-app-contest-joined = Você entrou no torneio de { $group }, que vê seu resultado todo dia. Para sair, mande /daily para mim e toque em Meus grupos.
+app-my-groups = Meus grupos
 app-daily-play-new = Jogar o enigma de hoje
 app-remind = Lembrete diário
 app-reminder-needs-access = Para receber lembretes, permita que o bot mande mensagens para você.

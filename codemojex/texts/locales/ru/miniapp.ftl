@@ -346,7 +346,7 @@ app-player-count =
        *[many] { $players } игроков
     }
 app-daily-next = до новой загадки
-app-contest-joined = Теперь ты в турнире группы { $group }: она видит твой результат каждый день. Чтобы выйти, отправь мне /daily и нажми «Мои группы».
+app-my-groups = Мои группы
 app-daily-play-new = Сыграть загадку дня
 app-remind = Напоминать каждый день
 app-reminder-needs-access = Чтобы получать напоминания, разреши боту писать тебе.

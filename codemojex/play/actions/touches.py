@@ -1,0 +1,64 @@
+"""What a request writes, which decides whether a crowd's requests can share their round trips to PostgreSQL.
+
+Requests that share their round trips take turns in one transaction, so row locks do not keep them apart; see
+`store.pipelining`. Every command, and every action that the Mini App runs, therefore says whose rows it writes.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Hashable, Sequence
+from enum import Enum, auto
+from functools import partial
+from typing import Any, NamedTuple
+
+from codemojex.play.context import Actor, Session
+from codemojex.play.rooms import members
+from codemojex.store.locks import lock_players_and_groups
+from codemojex.store.pipelining import run_both, run_pipelined
+
+
+class Touches(Enum):
+    """Whose rows a request writes."""
+
+    PLAYER = auto()
+    """The actor's own, and shared rows only if the order of the writes does not matter, as when joining a contest."""
+    CHAT = auto()
+    """Also those of the actor's chat or friends' room, such as its game. Requests from one of these run in order."""
+    OTHERS = auto()
+    """Also those of other people, such as a friend's or a rival's. Each request pays for its own round trips."""
+
+
+class Call(NamedTuple):
+    """An actor's request, which touches their own rows or their chat's."""
+
+    actor: Actor
+    touches: Touches
+    work: Callable[[Session], Any]
+
+
+def run_together(session: Session, calls: Sequence[Call]) -> list[Any]:
+    """Return the result of each call. Calls share their round trips, unless one must follow an earlier one."""
+    tx = session.tx
+    actor_and_chat_ids = {id for call in calls for id in (call.actor.id, call.actor.chat.id)}
+    _, room_ids = run_both(
+        tx,
+        partial(lock_players_and_groups, tx, actor_and_chat_ids),
+        partial(
+            members.joined_room_ids, tx, {call.actor.id for call in calls if call.touches is Touches.CHAT}
+        ),
+    )
+    rounds: defaultdict[int, list[int]] = defaultdict(list)
+    last_rounds: dict[Hashable, int] = {}
+    for index, (actor, touches, _) in enumerate(calls):
+        keys: list[Hashable] = [actor.id]
+        if touches is Touches.CHAT:
+            keys += [actor.chat.id, ("room", room_ids[actor.id])] if actor.id in room_ids else [actor.chat.id]
+        number = 1 + max(last_rounds.get(key, 0) for key in keys)
+        last_rounds |= dict.fromkeys(keys, number)
+        rounds[number].append(index)
+    results: dict[int, Any] = {}
+    for indexes in rounds.values():
+        work = [partial(calls[index].work, session) for index in indexes]
+        results.update(zip(indexes, run_pipelined(tx, work), strict=True))
+    return [results[index] for index in range(len(calls))]
