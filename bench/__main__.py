@@ -65,8 +65,9 @@ def main() -> int:
             results = _measure(options, run_folder)
             if results.keys() >= _PAGE_SECTIONS:
                 publish(results, run_folder, page_folder)
-            elif results.keys() == {"idle"} and not (options.smoke or is_whole_page):
-                results["idle"].save(page_folder / "results", "idle")
+            elif results.keys() in ({"idle"}, {"crowd"}) and not (options.smoke or is_whole_page):
+                [(name, record)] = results.items()
+                record.save(page_folder / "results", name)
                 _write_page(page_folder, records.load(page_folder / "results"))
             else:
                 print(f"\n{page.render_part(results)}\n\nThe raw results are in {run_folder}.")

@@ -30,6 +30,7 @@ def main() -> int:
         plan,
         rounds=options.rounds or plan.rounds,
         rush_s=options.seconds or plan.rush_s,
+        chat_s=options.seconds or plan.chat_s,
         search_runs=options.search_runs or plan.search_runs,
     )
     names = {"commit": options.commit, "current": CURRENT, "aiogram": AIOGRAM}
@@ -62,8 +63,9 @@ def _measure_and_report(
         for part in options.only:
             for subject in measuring.subjects(part, versions, databases):
                 measuring.runs_of(results, part, subject).clear()
-                if part == "app":  # the overload's rate follows from this search
-                    measuring.runs_of(results, "overload", subject).clear()
+                for later_part, search in measuring.SEARCH_BEFORE.items():
+                    if search == part:
+                        measuring.runs_of(results, later_part, subject).clear()
 
     def save() -> None:
         Record(commit, machine, options.smoke, 0, results).save(RUN_FOLDER, name)
@@ -106,8 +108,12 @@ def _options() -> argparse.Namespace:
         "--database", nargs="+", choices=DATABASES, default=_DEFAULT_DATABASES, help="postgres is on loopback"
     )
     add("--rate", type=float, help="with --only chat or app: follow one rush to its end, and only print it")
-    add("--seconds", type=float, help=f"how long people arrive in a rush; {Plan().rush_s:g} by default")
-    add("--rounds", type=int, help="runs of each part but the two searches; the page shows their median")
+    add(
+        "--seconds",
+        type=float,
+        help=f"how long people arrive; {Plan().chat_s:g} in chat, else {Plan().rush_s:g}",
+    )
+    add("--rounds", type=int, help="runs of each part but the searches; the page shows their median")
     add("--search-runs", type=int, help=f"rushes in each search; {Plan().search_runs} by default")
     add("--resume", action="store_true", help="keep this commit's saved runs, and add those that are missing")
     add("--smoke", action="store_true", help="run briefly, and only print the results")

@@ -1,114 +1,72 @@
-"""People who follow the daily's link to the chat and tap their guesses, and others who tap on a group's board."""
+"""People who come to the chat by the daily's link, by the greeting or from a group, and tap their guesses."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
-from typing import TypeVar
+from collections.abc import Sequence
+from itertools import cycle
 
+from bench.crowd.chats import Chat
 from bench.crowd.visitors import Visit, Visitors
-from codemojex.local.telegram import Event, EventKind, Group, Message, Person
+from codemojex.local.telegram import Person
+from codemojex.play.outbox.buttons import USED_STYLE
 from codemojex.swarm.crowd import GameKind
 from codemojex.swarm.options import SwarmOptions
-from codemojex.swarm.setup import BotMessage, GameButtons, read_bot_message
 from codemojex.swarm.system import System
+from codemojex.texts.steps import PLAY_AND_JOIN_COMMAND, PLAY_COMMAND
 
 GUESSES = 3
-GROUP_SIZE = 5
-GROUP_EVERY = 5
-"""One person in this many plays in a group."""
+LINK, GREETING, POST, RACE = "link", "greeting", "post", "race"
+MIX = (LINK, GREETING, POST, LINK, RACE, GREETING, POST, LINK, GREETING, RACE)
+"""How ten people in a row arrive. Those in a group press Play on its daily post, or race on its board."""
 
 _TAP_INTERVAL_S = 1.0
 
-T = TypeVar("T")
-
-
-class _Chat:
-    """What the bot has shown in one chat.
-
-    Attributes:
-        board: the latest message with a game's buttons, and those buttons.
-        share: the latest message with a Share button, and that button's data.
-        latest: the current version of each message, by id.
-    """
-
-    def __init__(self) -> None:
-        self.board: tuple[Message, GameButtons] | None = None
-        self.share: tuple[Message, str] | None = None
-        self.latest: dict[int, BotMessage] = {}
-        self._changed = asyncio.Event()
-
-    def on_event(self, event: Event) -> None:
-        if event.by is not None or event.message is None:
-            return
-        if event.kind in (EventKind.MESSAGE, EventKind.EDITED):
-            shown = self.latest[event.message.message_id] = read_bot_message(event.chat_id, event.message.raw)
-            if shown.buttons is not None:
-                self.board = shown.message, shown.buttons
-            else:
-                for button in (button for row in event.message.keyboard for button in row):
-                    if button.get("callback_data", "").startswith("/share"):
-                        self.share = event.message, button["callback_data"]
-            self._changed.set()
-
-    async def until(self, find: Callable[[], T | None]) -> T:
-        """Wait until ``find`` returns a true value, and return it."""
-        while not (found := find()):
-            self._changed.clear()
-            await self._changed.wait()
-        return found
-
-
-@dataclass(slots=True)
-class _Party:
-    """A group, whose members arrive one after another.
-
-    Attributes:
-        absent: the members who have yet to arrive.
-        guessing: the members who have neither reached their last guess nor left.
-    """
-
-    group: Group
-    chat: _Chat
-    absent: list[Person]
-    guessing: set[int] = field(default_factory=set)
-
 
 class ChatVisitors(Visitors):
-    """A rush in chat. People tap a key a second, without waiting for its toast, and then wait for the result."""
+    """A rush in chat. People tap a key a second, without waiting for its toast, and then wait for the result.
 
-    def __init__(self, system: System, options: SwarmOptions, think_s: float) -> None:
+    Args:
+        ways: how people arrive, in turn.
+    """
+
+    def __init__(self, system: System, options: SwarmOptions, think_s: float, ways: Sequence[str]) -> None:
         super().__init__(system, options, think_s)
-        self._arrivals = 0
-        self._party: _Party | None = None
+        self._ways = cycle(ways)
 
     async def _visit(self, visit: Visit) -> None:
-        self._arrivals += 1
-        if self._arrivals % GROUP_EVERY or visit.only_looks:
-            await self._play_daily(visit)
+        if (way := next(self._ways)) == RACE:
+            await self._race(visit)
+            return
+        person, chat = await self._enter(way)
+        *misses, code = await self._open(visit, chat)
+        kind = GameKind.PRIVATE if way == GREETING else GameKind.DAILY
+        for symbols in misses:
+            await self._guess(person, chat, symbols, kind)
+        hinted = await self._take_hint(person, chat) if visit.takes_hint else ""
+        await self._guess(person, chat, code, kind, hinted)
+        if visit.sets_reminder and kind is GameKind.DAILY:
+            await self._press(person, chat, "/daily remind usual")
+        await self._share(person, chat)
+        visit.finished = True
+
+    async def _enter(self, way: str) -> tuple[Person, Chat]:
+        """Ask for a board in the private chat. Nobody pauses on the way, so all of the wait is the bot's."""
+        if way == POST:
+            person, party = await self._join_party("/daily")
+            await self._press(person, party.chat, PLAY_AND_JOIN_COMMAND)
         else:
-            await self._play_in_group(visit)
-
-    async def _play_daily(self, visit: Visit) -> None:
-        person = self._new_person()
+            person = self._new_person()
         chat = self._watch(person.id)
-        await person.start("daily")
-        for symbols in await self._open(visit, chat):
-            await self._guess(person, chat, symbols, GameKind.DAILY)
-        if not visit.only_looks:
-            await self._share(person, chat)
-            visit.finished = True
+        await person.start("" if way == GREETING else "daily")
+        if way == GREETING:
+            await self._press(person, chat, PLAY_COMMAND)
+        return person, chat
 
-    async def _play_in_group(self, visit: Visit) -> None:
+    async def _race(self, visit: Visit) -> None:
         """Make wrong guesses on the shared board. The member who is left at the end wins, and shares the result."""
-        if self._party is None or not self._party.absent:
-            members = [self._new_person() for _ in range(GROUP_SIZE)]
-            group = self._system.telegram.group("Friends", members, owner=members[-1], known=True)
-            self._party = _Party(group, self._watch(group.id), members)
-            await members[-1].say(group, "/new easy")
-        party = self._party
-        person, chat = party.absent.pop(), party.chat
+        person, party = await self._join_party("/new easy")
+        chat = party.chat
         party.guessing.add(person.id)
         try:
             *misses, code = await self._open(visit, chat, GUESSES + 1)
@@ -123,19 +81,22 @@ class ChatVisitors(Visitors):
             await self._share(person, chat)
         visit.finished = True
 
-    async def _open(self, visit: Visit, chat: _Chat, count: int = GUESSES) -> list[tuple[str, ...]]:
+    async def _open(self, visit: Visit, chat: Chat, count: int = GUESSES) -> list[tuple[str, ...]]:
         """Wait for the board, and return the guesses to make on it."""
         async with self._patience():
             _, buttons = await chat.until(lambda: chat.board)
         self._got_board(visit)
-        return [] if visit.only_looks else await self._plan(buttons.game_id, buttons.symbols, count)
+        return await self._plan(buttons.game_id, buttons.symbols, count)
 
-    async def _guess(self, person: Person, chat: _Chat, symbols: Sequence[str], kind: GameKind) -> None:
+    async def _guess(
+        self, person: Person, chat: Chat, symbols: Sequence[str], kind: GameKind, hinted: str = ""
+    ) -> None:
         await self._thinking()
         for symbol in symbols:
-            message, buttons = await chat.until(lambda: chat.board)
-            await person.press(message, buttons.data(buttons.symbols.index(symbol)))
-            await asyncio.sleep(_TAP_INTERVAL_S)
+            if symbol != hinted:
+                message, buttons = await chat.until(lambda: chat.board)
+                await person.press(message, buttons.data(buttons.symbols.index(symbol)))
+                await asyncio.sleep(_TAP_INTERVAL_S)
         message, buttons = await chat.until(lambda: chat.board)
         await person.press(message, buttons.data("submit"))
         guess = self._record_guess(person.id, buttons.game_id, symbols, kind)
@@ -144,18 +105,26 @@ class ChatVisitors(Visitors):
             await chat.until(lambda: any(map(guess.is_shown_by, chat.latest.values())))
         self._record_result(guess)
 
-    async def _share(self, person: Person, chat: _Chat) -> None:
+    async def _take_hint(self, person: Person, chat: Chat) -> str:
+        """Return the emoji that a hint has put into the draft, which its key shows."""
+
+        def used_key() -> str | None:
+            keys = (key for row in chat.board[0].keyboard for key in row) if chat.board else ()
+            return next((key["text"] for key in keys if key.get("style") == USED_STYLE), None)
+
+        await self._press(person, chat, ":hint:")
         async with self._patience():
-            message, data = await chat.until(lambda: chat.share)
+            return await chat.until(used_key)
+
+    async def _share(self, person: Person, chat: Chat) -> None:
         await asyncio.sleep(_TAP_INTERVAL_S)
-        await person.press(message, data)
+        await self._press(person, chat, "/share")
         async with self._patience():
             await chat.until(lambda: any("t.me/" in shown.text for shown in chat.latest.values()))
 
-    def _new_person(self) -> Person:
-        return self._system.telegram.person("Player", language_code="en")
-
-    def _watch(self, chat_id: int) -> _Chat:
-        chat = _Chat()
-        self._system.telegram.world.listen(chat_id, chat.on_event)
-        return chat
+    async def _press(self, person: Person, chat: Chat, data: str) -> None:
+        """Wait for a button whose data contains ``data``, press it, and wait until the bot has answered the press."""
+        async with self._patience():
+            message, button = await chat.until(lambda: chat.find_button(data))
+            query = self._system.telegram.world.callbacks[await person.press(message, button)]
+            await chat.until(lambda: query.answered)

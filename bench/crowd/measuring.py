@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from bench.baseline.bots import AIOGRAM
 from bench.crowd import search
+from bench.crowd.chat import GREETING, LINK, MIX
 from bench.crowd.rush import Rush, Until
 from bench.crowd.steady import DAILY, PRIVATE, Steady
 from bench.crowd.subjects import CURRENT, FAR, Subject
@@ -17,12 +18,14 @@ from bench.records import Raw
 from codemojex.concurrency import runtime
 from codemojex.swarm.options import Shares
 
-CROWD_PARTS = ("tappers", "capacity", "chat", "app", "overload")
+CROWD_PARTS = ("tappers", "capacity", "chat", "long", "app", "overload")
 """The parts that `make bench` runs. Its other sections measure typed guesses and a quiet bot."""
 
 DEFAULT_PARTS = (*CROWD_PARTS, "typed", "quiet")
-PARTS = (*DEFAULT_PARTS, "quiet-taps")
+PARTS = (*DEFAULT_PARTS, "quiet-taps", LINK, GREETING)
 OVERLOAD_FACTOR = 2.5
+SEARCH_BEFORE = {"long": "chat", "overload": "app"}
+"""The parts whose rate follows from that of a search."""
 
 _AIOGRAM_PARTS = ("capacity", "quiet-taps")
 _SQLITE_PARTS = ("quiet", "quiet-taps")
@@ -35,6 +38,8 @@ class Plan:
     Attributes:
         steady: the parts whose players already have their boards.
         rounds: the runs of each of those parts, and of the overload.
+        rush_s: how long people arrive. In the mixed rush in chat, ``chat_s`` is longer than a visit, so that the first
+            people are leaving. The rush at half of the rate that held there lasts ``long_s``.
         first_rates: the arrival rate at which each search starts on SQLite. On PostgreSQL, it starts a third lower.
         search_runs: the runs after which a search stops, if it has found both bounds.
         extra_search_runs: the further runs that it may make to find them.
@@ -51,8 +56,12 @@ class Plan:
     )
     rounds: int = 1
     rush_s: float = 20
+    chat_s: float = 60
+    long_s: float = 300
     think_s: float = THINK_S
-    first_rates: dict[str, int] = field(default_factory=lambda: {"chat": 66, "app": 120})
+    first_rates: dict[str, int] = field(
+        default_factory=lambda: {"chat": 24, "app": 80, LINK: 48, GREETING: 48}
+    )
     search_runs: int = 3
     extra_search_runs: int = 3
 
@@ -66,8 +75,10 @@ SMOKE = Plan(
         "quiet-taps": Steady(5, 8, DAILY, grace_s=5),
     },
     rush_s=2,
+    chat_s=2,
+    long_s=2,
     think_s=0.5,
-    first_rates={"chat": 3, "app": 3},
+    first_rates=dict.fromkeys(("chat", "app", LINK, GREETING), 3),
     search_runs=1,
     extra_search_runs=0,
 )
@@ -97,14 +108,17 @@ def next_run(plan: Plan, results: Raw, part: str, subject: Subject) -> Rush | St
     if part in plan.first_rates:
         first_rate = plan.first_rates[part] if subject.database == SQLITE else plan.first_rates[part] * 2 // 3
         rate = search.next_rate(runs, first_rate, plan.search_runs, plan.extra_search_runs)
-        return None if rate is None else Rush(part == "app", rate, plan.rush_s, Until.DECIDED, plan.think_s)
+        seconds, ways = plan.chat_s if part == "chat" else plan.rush_s, (part,) if part in MIX else MIX
+        return None if rate is None else Rush(part == "app", rate, seconds, Until.DECIDED, plan.think_s, ways)
     if len(runs) >= plan.rounds:
         return None
     if part in plan.steady:
         return plan.steady[part]
-    held, _ = search.bounds(runs_of(results, "app", subject))
+    held, _ = search.bounds(runs_of(results, SEARCH_BEFORE[part], subject))
     if held is None:
         return None
+    if part == "long":
+        return Rush(False, held["rate"] / 2, plan.long_s, Until.EMPTY, plan.think_s)
     return Rush(True, OVERLOAD_FACTOR * held["rate"], held["seconds"], Until.RECOVERED, plan.think_s)
 
 

@@ -105,9 +105,9 @@ class Page:
             self._changed.clear()
             await self._changed.wait()
 
-    async def share(self) -> None:
-        """Ask for the message to share. If that fails, the player taps Share again."""
-        await self._retry(lambda: self._call("POST", f"api/games/{self.game['id']}/share"))
+    async def command(self, method: str, path: str, body: Raw | None = None) -> None:
+        """Send the request of a button, such as Share. If that fails, the player taps it again."""
+        await self._retry(lambda: self._call(method, path, body))
 
     def close(self) -> None:
         """Abort every request."""
@@ -212,11 +212,11 @@ class Page:
         if name == "game":
             self._receive(json.loads(data))
 
-    async def _call(self, method: str, path: str) -> Any:
+    async def _call(self, method: str, path: str, body: Raw | None = None) -> Any:
         """Send a request that the player waits for, as `retryBriefly` does."""
         deadline = time.monotonic() + MAX_WAIT_S
         return await self._retry(
-            lambda: self._request(method, path),
+            lambda: self._request(method, path, body),
             lambda error, failures: failures < 4 and time.monotonic() + error.retry_after_s < deadline,
         )
 
@@ -260,7 +260,7 @@ class Page:
         headers: Raw | None = None,
         timeout_s: float = TIMEOUT_S,
     ) -> Response:
-        name = "long poll" if "after=" in path else path.rpartition("/")[2]
+        name = "long poll" if "after=" in path else "hint" if "/hints/" in path else path.rpartition("/")[2]
         self._requests[f"{method} {'game' if name.isdecimal() else name}"] += 1
         try:
             async with asyncio.timeout(timeout_s):

@@ -15,7 +15,7 @@ import aiohttp
 
 from bench.crowd.app import AppVisitors
 from bench.crowd.bounded import BoundedRun, Silent, quantiles_ms
-from bench.crowd.chat import ChatVisitors
+from bench.crowd.chat import MIX, ChatVisitors
 from bench.crowd.page import is_patient
 from bench.crowd.subjects import Subject
 from bench.crowd.visitors import THINK_S, Visit, Visitors
@@ -54,13 +54,14 @@ class Until(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Rush:
-    """People arrive at ``rate`` a second, for ``seconds``."""
+    """People arrive at ``rate`` a second, for ``seconds``. In chat, they come by each of ``ways`` in turn."""
 
     in_app: bool
     rate: float
     seconds: float
     until: Until = Until.EMPTY
     think_s: float = THINK_S
+    ways: tuple[str, ...] = MIX
 
     async def measure(self, subject: Subject) -> Raw:
         """Run this rush on a new system, and return what happened to its people."""
@@ -89,7 +90,7 @@ class Rush:
             crowd = (
                 AppVisitors(system, options, self.think_s, http, is_patient(subject.source))
                 if self.in_app
-                else ChatVisitors(system, options, self.think_s)
+                else ChatVisitors(system, options, self.think_s, self.ways)
             )
             gc.disable()  # with thousands of people, a collection would pause them all, and count as the bot's latency
             try:

@@ -46,7 +46,7 @@ class Subject:
 
     @contextlib.asynccontextmanager
     async def running(self, options: SwarmOptions) -> AsyncIterator[tuple[SwarmOptions, System]]:
-        """Start the system, and yield it with the options that it was started with."""
+        """Start every role in one process, as `codemojex up` does. Yield the options used, and the system."""
         gc.collect()  # the last run's garbage would otherwise be frozen
         with contextlib.ExitStack() as stack:
             url = stack.enter_context(empty_database(SQLITE if self.database == SQLITE else POSTGRES))
@@ -54,7 +54,7 @@ class Subject:
                 relay = make_url(stack.enter_context(distant(url, ROUND_TRIP_MS)))
                 url = make_url(url).set(host=relay.host, port=relay.port).render_as_string(False)
             python = None if self.version == CURRENT else interpreter(self.version)
-            options = dataclasses.replace(options, database=url, python=python)
+            options = dataclasses.replace(options, database=url, python=python, workers=0)
             async with start(options) as system:
                 await system.until(
                     lambda: all(member.runs() for member in system.members), "the bot did not start in time"

@@ -11,12 +11,18 @@ from collections.abc import Coroutine, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from bench.crowd.chats import Chat, Party
+from codemojex.local.telegram import Person
 from codemojex.swarm.crowd import Crowd, GameKind, Guess
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.system import System
 
 THINK_S = 8.0
 """The mean pause before a guess. Each pause is between half of it and one and a half times it."""
+
+GROUP_SIZE = 5
+EXTRAS_EVERY = 3
+"""One person in this many takes a hint, and another sets the daily's reminder."""
 
 
 @dataclass(slots=True, eq=False)
@@ -33,6 +39,8 @@ class Visit:
 
     arrived_at: float
     only_looks: bool = False
+    takes_hint: bool = False
+    sets_reminder: bool = False
     board_s: float | None = None
     refused: bool = False
     finished: bool = False
@@ -56,6 +64,7 @@ class Visitors(Crowd):
         self._think_s = think_s
         self._rng = random.Random(options.seed)
         self._secrets: dict[int, asyncio.Task[tuple[str, ...]]] = {}
+        self._parties: dict[str, Party] = {}
         self._tasks = asyncio.TaskGroup()
         self._visit_tasks: list[asyncio.Task[None]] = []
 
@@ -66,6 +75,8 @@ class Visitors(Crowd):
 
     def arrive(self, visit: Visit) -> None:
         """Start a new person's visit."""
+        place = len(self._visit_tasks) % EXTRAS_EVERY
+        visit.takes_hint, visit.sets_reminder = place == 1, place == 2
         self._visit_tasks.append(self._tasks.create_task(self._run(visit)))
 
     def leave(self) -> None:
@@ -85,6 +96,25 @@ class Visitors(Crowd):
         finally:
             visit.is_over = True
             self._playing -= visit.board_s is not None and not visit.only_looks
+
+    async def _join_party(self, command: str) -> tuple[Person, Party]:
+        """Return the next member of a group, whose first member starts by sending ``command`` there."""
+        party = self._parties.get(command)
+        if party is not None and party.absent:
+            return party.absent.pop(), party
+        *others, first = members = [self._new_person() for _ in range(GROUP_SIZE)]
+        group = self._system.telegram.group("Friends", members, owner=first, known=True)
+        party = self._parties[command] = Party(group, self._watch(group.id), others)
+        await first.say(group, command)
+        return first, party
+
+    def _new_person(self) -> Person:
+        return self._system.telegram.person("Player", language_code="en")
+
+    def _watch(self, chat_id: int) -> Chat:
+        chat = Chat()
+        self._system.telegram.world.listen(chat_id, chat.on_event)
+        return chat
 
     def _got_board(self, visit: Visit) -> None:
         visit.board_s = time.time() - visit.arrived_at

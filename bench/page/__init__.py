@@ -32,6 +32,9 @@ How fast the game answers its players, and how the emq job queue compares with o
 
 _METHOD = Path(__file__).with_name("method.md.in").read_text("utf-8")
 
+_MEASURED_APART = {"idle": "Idle commands were counted", "crowd": "The crowd was measured"}
+"""The sections that may come from another commit, because no other section is compared with them."""
+
 
 class MixedResults(Exception):
     """The results come from several commits or machines, so they cannot share a page."""
@@ -76,13 +79,14 @@ def render(records: Mapping[str, Record]) -> str:
     Raises:
         MixedResults: the timed results do not all come from one commit and machine.
     """
-    timed = [record for name, record in records.items() if name != "idle"]
+    timed = [record for name, record in records.items() if name not in _MEASURED_APART]
     sources = {f"commit {record.commit} on {record.machine}" for record in timed}
     if len(sources) > 1:
         raise MixedResults(f"the results must come from one commit, not from {' and '.join(sorted(sources))}")
     provenance = "".join(f"Measured at {source}." for source in sources)
-    if "idle" in records and all(record.commit != records["idle"].commit for record in timed):
-        provenance += f" Idle commands were counted at commit {records['idle'].commit}."
+    for name, sentence in _MEASURED_APART.items():
+        if name in records and all(record.commit != records[name].commit for record in timed):
+            provenance += f" {sentence} at commit {records[name].commit}."
     if any(record.smoke for record in records.values()):
         provenance += " **This was a smoke run; its numbers mean nothing.**"
     sections = (

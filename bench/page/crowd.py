@@ -11,7 +11,7 @@ from bench.baseline.bots import AIOGRAM
 from bench.crowd import app, chat, measuring, rush, search
 from bench.crowd.bounded import GENERATOR
 from bench.crowd.subjects import CURRENT, FAR
-from bench.crowd.visitors import THINK_S
+from bench.crowd.visitors import EXTRAS_EVERY, GROUP_SIZE, THINK_S
 from bench.databases import SQLITE
 from bench.game import LATENCY_MS
 from bench.page.markdown import blocks, table
@@ -21,13 +21,15 @@ Runs = Sequence[Raw]
 Column = Callable[[Runs], str]
 
 _METHOD = f"""
-- **The system** is a bot process and a worker process with production defaults, on a new database for each run. Every Bot API request takes {LATENCY_MS} ms, and Telegram enforces its per-chat limits.
+- **The system** is one process with all the roles of `codemojex up` and its production defaults, on a new database for each run. Every Bot API request takes {LATENCY_MS} ms, and Telegram enforces its per-chat limits.
   A relay adds the distance to PostgreSQL. The simulated people, Telegram and all servers share one machine, so only ratios from one run carry over to another. The bots take turns.
 - **In a rush,** new people arrive at a fixed rate, whatever the bot does. Each thinks for about {THINK_S:g} s before a guess, wins with the last one, shares the result, and leaves after waiting {rush.PATIENCE_S:g} s for anything.
   They read the code from the database, because solving it would take CPU time from the bot.
-- **In chat,** they follow the daily's link, and make {chat.GUESSES} guesses by tapping a key a second. One in {chat.GROUP_EVERY} plays on the shared board of a group of {chat.GROUP_SIZE} instead.
-- **In the Mini App,** they make {app.GUESSES} guesses, with the requests, timeouts, retries, long polls and fallback reads of that version's page. They connect over loopback, and do not download the page's files.
-- **A rush ends once its question is answered,** which is before most people have finished. It measures a burst: a longer rush holds a lower rate, because people accumulate and games end.
+- **In chat,** they make {chat.GUESSES} guesses by tapping a key a second. Of ten people, {chat.MIX.count(chat.LINK)} follow the daily's link, and {chat.MIX.count(chat.GREETING)} press Play on the greeting, which opens a first solo game.
+  The rest are in groups of {GROUP_SIZE}: {chat.MIX.count(chat.POST)} press Play on the daily post, and {chat.MIX.count(chat.RACE)} race on the shared board. One in {EXTRAS_EVERY} of those who play in private takes a hint, and one in {EXTRAS_EVERY} of the daily's players sets a reminder.
+- **In the Mini App,** they make {app.GUESSES} guesses in the daily, and take hints and set reminders as often. One in {app.POST_EVERY} comes from a group's post.
+  They send the requests, timeouts, retries, long polls and fallback reads of that version's page. They connect over loopback, and do not download the page's files.
+- **A search's rush ends once its question is answered,** which is before the last people have finished. A longer rush holds a lower rate, because the bot's backlog has more time to grow.
 - **A result's latency** runs from the tap on ✅, or from sending the guess, until the result is shown. A guess without a result counts with the time that it had waited.
 - **Every run is checked.** At its end, the updates that still wait at Telegram are withdrawn. Any other guess in a chat, and any guess that the app accepted, is lost unless it is scored and delivered. The full audit follows.
 """  # noqa: E501
@@ -146,6 +148,15 @@ _PARTS: Mapping[str, tuple[str, str, Mapping[str, Column]]] = {
         _ANSWERED | _RESULT | _TAP,
     ),
     "chat": ("A rush in chat", _SEARCH_TEXT, _SEARCH),
+    "long": (
+        "A long rush in chat",
+        "People arrive for {seconds:g} s, at half of the rate that held, and the run lasts until all have finished.",
+        {"People/s": _column("rate", "g"), "Arrived": _column("arrived"), "Finished": _column("finished")}
+        | {"Board p95, ms": _column("board_ms.p95")}
+        | _RESULT,
+    ),
+    chat.LINK: ("A rush through the daily's link", _SEARCH_TEXT, _SEARCH),
+    chat.GREETING: ("A rush through the greeting", _SEARCH_TEXT, _SEARCH),
     "app": ("A rush in the Mini App", _SEARCH_TEXT, _SEARCH),
     "overload": (
         "More people than the Mini App can hold",

@@ -165,6 +165,7 @@ async def test_the_page_retries_a_full_server_and_polls_if_its_stream_is_held_ba
 
 @pytest.mark.parametrize(("in_app", "guesses"), [(True, 5 * app.GUESSES), (False, 5 * chat.GUESSES + 1)])
 async def test_everyone_in_a_small_rush_wins_and_shares(in_app, guesses):
+    assert set(chat.MIX[:5]) == set(chat.MIX)
     result = await Rush(in_app, rate=5, seconds=1, think_s=0.7).measure(Subject(CURRENT, SQLITE))
 
     assert [result[name] for name in ("arrived", "boards", "finished")] == [5, 5, 5]

@@ -41,13 +41,13 @@ def test_the_readme_quotes_the_results():
 @pytest.mark.parametrize("database", ["SQLite", "PostgreSQL 2 ms away"])
 def test_the_manual_quotes_the_crowd_benchmark(database):
     page = (ROOT / "bench/README.md").read_text("utf-8")
-    tapping, _, chat, app, *_ = re.findall(
-        rf"^\| This version \| {database} \| ([\d,]+) ", page, re.MULTILINE
+    tapping, _, chat, long, app, *_ = re.findall(
+        rf"^\| This version \| {database} \| ([\d,.]+) ", page, re.MULTILINE
     )
 
-    assert f"| {database} | {tapping} | {chat} | {app} |" in (ROOT / "docs/operating/scale.md").read_text(
-        "utf-8"
-    )
+    assert f"| {database} | {tapping} | {chat} | {long} | {app} |" in (
+        ROOT / "docs/operating/scale.md"
+    ).read_text("utf-8")
 
 
 @pytest.mark.parametrize(
