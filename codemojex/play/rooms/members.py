@@ -114,8 +114,7 @@ def mark_active(tx: Connection, room: Room, player_id: int, now: datetime) -> No
 
 def pause(tx: Connection, player_id: int) -> None:
     """Make the player's friends' room dormant for them, if they are in one, even while it has an open game."""
-    conditions = members.c.player_id == player_id, _IS_CURRENT_MEMBER
-    tx.execute(update(members).where(*conditions).values(active_at=_PAUSED))
+    tx.execute(_PAUSE, {"player": player_id})
 
 
 def end_pauses(tx: Connection, room: Room) -> None:
@@ -307,3 +306,10 @@ def _upsert_member(dialect: str) -> Any:
     statement = upsert(dialect, members)
     rejoin_values = {"joined_at": statement.excluded.joined_at, "left_at": null(), "active_at": null()}
     return statement.on_conflict_do_update(index_elements=["room_id", "player_id"], set_=rejoin_values)
+
+
+_PAUSE = (
+    update(members)
+    .where(members.c.player_id == bindparam("player"), _IS_CURRENT_MEMBER)
+    .values(active_at=_PAUSED)
+)
