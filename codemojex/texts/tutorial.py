@@ -43,7 +43,7 @@ def _advise(language: Language, keep: int, move: int, places: int) -> Html:
     """Say what to do with every emoji of a guess, so that no draft that follows the advice can get it again."""
     if keep and move:
         advice = language.say("check-keep-move", keep=keep, move=move)
-        return advice if keep + move == places else language.say("check-then-replace", advice=advice)
+        return advice if keep + move == places else language.say("check-then-drop", advice=advice)
     if keep:
         return language.say("check-keep", keep=keep)
     if move == places:

@@ -68,17 +68,19 @@ async def test_two_bots_and_the_app_do_not_deadlock_on_the_same_posts(bots):
     assert [bot.store.counts.repeated for bot in bots] == [0, 0]
 
 
-async def test_requests_of_one_person_or_group_in_the_app_see_each_other(bots):
+async def test_requests_of_one_person_or_group_in_the_app_see_each_other(bots, monkeypatch):
+    monkeypatch.setattr("codemojex.play.actions.runner.GATE_MAX_AGE_S", 3_600)
     run, members = bots[0].runner.run, [in_app(id, FRUIT) for id in range(10, 14)]
 
     races = await asyncio.gather(
         *(run(each, games.start, RequestedOptions(), in_group=True) for each in members)
     )
     [game_id] = {each.game.id for each in races}
+    begun = bots[0].store.counts.begun
     boards = await asyncio.gather(*(run(members[0], games.hint, game_id, number) for number in (1, 1, 2)))
 
     assert [len(each.hints) for each in boards] == [1, 1, 2]
-    assert bots[0].store.counts.repeated == 0
+    assert bots[0].store.counts.begun == begun + 1  # the batch was not split or repeated
 
 
 async def test_friends_who_start_a_game_together_in_the_app_get_the_same_one(bots):

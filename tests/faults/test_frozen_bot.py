@@ -14,8 +14,8 @@ from tests.support.relay import distant
 from tests.support.waiting import until
 from tests.system.deployment import GUESSES, TOKEN, Deployment
 
-# The batch has 61 round trips, of which 12 are pipelines. About 90 more follow until everybody has an answer.
-ALL_POINTS = {"inside": range(1, 13), "before": range(1, 62), "later": range(1, 90, 3)}
+# The batch has 59 round trips, of which 12 are pipelines. About 90 more follow until everybody has an answer.
+ALL_POINTS = {"inside": range(1, 13), "before": range(1, 60), "later": range(1, 90, 3)}
 SOME_POINTS = {"inside": [2], "before": [20], "later": [13]}
 POINTS = [
     (place, number) for place, numbers in (ALL_POINTS if LONG else SOME_POINTS).items() for number in numbers

@@ -127,8 +127,14 @@ async def test_the_advice_never_asks_to_keep_or_move_zero_emojis(game, first_gue
         (
             "acghij",
             "aghicj",
-            "keep 1 in place and move 1, then replace the rest.",
-        ),  # kept, moved, and not replaced
+            "keep 1 in place and move 1, then drop the rest.",
+        ),  # kept, moved, and not dropped
+        (
+            "abghij",
+            "abcdeg",
+            "keep 2 in place and drop the rest.",
+        ),  # the other spots changed, but g came back
+        ("klghij", "gabcde", "use none of its emojis."),
     ],
 )
 async def test_the_advice_is_not_what_the_player_has_just_done(game, first_guess, next_guess, advice):

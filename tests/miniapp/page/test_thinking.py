@@ -29,7 +29,7 @@ async def test_a_complete_draft_marks_the_row_that_it_contradicts_and_can_still_
     await expect(app.draft_check).to_have_text("")
     await app.composes("🍎")
     await expect(app.marked_rows).to_contain_text([NEAR])
-    sentence = "Can't be the code. From guess 2, keep 2 in place and move 1, then replace the rest."
+    sentence = "Can't be the code. From guess 2, keep 2 in place and move 1, then drop the rest."
     await expect(app.draft_check).to_contain_text(sentence)
     await expect(app.marked_rows).to_have_accessible_description(re.compile(sentence))
     assert await app.slots.first.bounding_box() == draft_box

@@ -57,7 +57,7 @@ function explainContradiction(draft, row) {
 function advise(keep, move, places) {
   if (keep && move) {
     const advice = t("check-keep-move", { keep, move });
-    return keep + move === places ? advice : t("check-then-replace", { advice });
+    return keep + move === places ? advice : t("check-then-drop", { advice });
   }
   if (keep) return t("check-keep", { keep });
   if (move === places) return t("check-move-all");
