@@ -54,10 +54,10 @@ class ChatVisitors(Visitors):
         """Ask for a board in the private chat. Nobody pauses on the way, so all of the wait is the bot's."""
         if way == POST:
             person, party = await self._join_party("/daily")
-            await self._press(person, party.chat, PLAY_AND_JOIN_COMMAND)
+            chat = self._watch(person.id)
+            await self._press(person, chat, PLAY_AND_JOIN_COMMAND, party.chat)
         else:
-            person = self._new_person()
-        chat = self._watch(person.id)
+            chat = self._watch((person := self._new_person()).id)
         await person.start("" if way == GREETING else "daily")
         if way == GREETING:
             await self._press(person, chat, PLAY_COMMAND)
@@ -78,7 +78,7 @@ class ChatVisitors(Visitors):
         if not party.guessing:
             party.absent.clear()
             await self._guess(person, chat, code, GameKind.GROUP)
-            await self._share(person, chat)
+            await self._share(person, self._watch(person.id), chat)
         visit.finished = True
 
     async def _open(self, visit: Visit, chat: Chat, count: int = GUESSES) -> list[tuple[str, ...]]:
@@ -116,15 +116,17 @@ class ChatVisitors(Visitors):
         async with self._patience():
             return await chat.until(used_key)
 
-    async def _share(self, person: Person, chat: Chat) -> None:
+    async def _share(self, person: Person, chat: Chat, group: Chat | None = None) -> None:
         await asyncio.sleep(_TAP_INTERVAL_S)
-        await self._press(person, chat, "/share")
+        await self._press(person, chat, "/share", group)
+        shown_in = group or chat
         async with self._patience():
-            await chat.until(lambda: any("t.me/" in shown.text for shown in chat.latest.values()))
+            await shown_in.until(lambda: any("t.me/" in shown.text for shown in shown_in.latest.values()))
 
-    async def _press(self, person: Person, chat: Chat, data: str) -> None:
-        """Wait for a button whose data contains ``data``, press it, and wait until the bot has answered the press."""
+    async def _press(self, person: Person, chat: Chat, data: str, group: Chat | None = None) -> None:
+        """Press the next button whose data contains ``data``, and wait for the answer, which only ``chat`` shows."""
+        shown_in = group or chat
         async with self._patience():
-            message, button = await chat.until(lambda: chat.find_button(data))
+            message, button = await shown_in.until(lambda: shown_in.find_button(data))
             query = self._system.telegram.world.callbacks[await person.press(message, button)]
             await chat.until(lambda: query.answered)

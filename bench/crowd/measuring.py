@@ -60,7 +60,7 @@ class Plan:
     long_s: float = 300
     think_s: float = THINK_S
     first_rates: dict[str, int] = field(
-        default_factory=lambda: {"chat": 24, "app": 80, LINK: 48, GREETING: 48}
+        default_factory=lambda: {"chat": 24, "app": 90, LINK: 72, GREETING: 48}
     )
     search_runs: int = 3
     extra_search_runs: int = 3
