@@ -38,6 +38,7 @@ def outdated_lines(readme: str, records: Mapping[str, Record]) -> list[str]:
     )
     lines = [
         *_tapping(records["crowd"].data["capacity"][CURRENT]),
+        _long_rush(records["crowd"].data["long"][CURRENT]),
         *_game(records["load"].data, records["baseline"].data),
         *(_row(label, hosted_app, measure) for label, measure in _HOSTED_ROWS.items()),
         *(_row(label, typed_tasks, measure) for label, measure in _BULK_ROWS.items()),
@@ -50,6 +51,13 @@ def _tapping(runs_by_database: Raw) -> list[str]:
     return [
         phrases[database].format(crowd.people_at_once(runs)) for database, runs in runs_by_database.items()
     ]
+
+
+def _long_rush(runs_by_database: Raw) -> str:
+    phrases = {SQLITE: "it served {:g} newcomers a second on SQLite", FAR: f", and {{:g}} with {FAR}"}
+    return "".join(
+        phrases[database].format(runs[0]["rate"]) for database, runs in runs_by_database.items() if runs
+    )
 
 
 def _game(load: Raw, baseline: Raw) -> list[str]:
