@@ -230,6 +230,8 @@ async def group(stage: Stage) -> None:
     await stage.tap(chat.kim, "/daily join")
     await stage.tap(chat.lou, "/daily join")
     await stage.say(chat.jo, "/daily")
+    await stage.say(chat.jo.alone, "/start " + chat.app_link.partition("startapp=")[2])
+    await stage.tap(chat.jo, "/daily post")
     link = chat.messages[-1].keyboard[-1][0]["url"]
     for each in (link.replace("_join_", "_"), link):
         await stage.call(stage.app(chat.jo, each), "POST api/daily")
