@@ -12,6 +12,11 @@ _EARLY = Path(__file__).with_name("80f80da.txt").read_text("utf-8").splitlines()
 CONFLICTS = [
     (
         ["74df03b"],
+        "The greeting's button leaves a fresh post in place, and a test looks for it at the end of the chat.",
+        ["test_five_people_play_for_five_weeks_without_typing_a_command[chosen time]"],
+    ),
+    (
+        ["74df03b"],
         "Two refusals stopped programs of 0.7.0: a handler with further parameters, and ssl_keyfile alone.",
         [
             "test_worker_rejects_a_handler_that_takes_other_arguments",

@@ -60,6 +60,7 @@ async def test_five_people_play_for_five_weeks_without_typing_a_command(game, va
         group.group.promote(group.ada.person)
         for command in ("/settings", "/settings daily", "/settings daily 18:00"):
             await group.ada.presses(command)
+        await game.pass_time(minutes=6)  # the button leaves a fresher post where it is
         await group.cy.presses(message_text("button-today"))
     warned_on = []
 
