@@ -22,6 +22,8 @@ import pytest
 import emq
 from codemojex.config.settings import read_settings
 from codemojex.monitoring.monitor import INTERVAL_S
+from codemojex.play.people.players import Person, upsert_player
+from codemojex.store.engine import open_store
 from tests.monitoring.makers import write_backup
 from tests.support.proxy import FaultProxy
 from tests.support.requirements import missing, require_program
@@ -194,11 +196,15 @@ async def _run(*command: str, check: bool = True) -> int:
 
 
 async def test_stale_backup(operator, short_folder):
+    # A database without a player would count as lost, once there is a backup.
+    await asyncio.to_thread(operator.deployment.start("db", "upgrade").wait)
+    store = open_store(f"sqlite:///{short_folder / 'home/codemojex.sqlite3'}")
+    await store.transact(lambda tx: upsert_player(tx, Person(1, "Ada"), datetime.now(UTC)))
+    await store.aclose()
     folder = short_folder / "backups"
     operator.deployment.settings["BACKUP_DIR"] = str(folder)
     settings = read_settings(_env_file=None, telegram_token=TOKEN, backup_dir=folder)
     write_backup(settings, datetime.now(UTC) - timedelta(days=3))
-    await asyncio.to_thread(operator.deployment.start("db", "upgrade").wait)
     await operator.start("notifier")  # it takes no backups
     await operator.receives("🔴 backups")
     assert list(await operator.failures()) == ["backups"]
