@@ -12,7 +12,7 @@ An entry is four values. `ended` and `failed` are ms before now, which are store
   'repeat', name, 'ended duration outcome id', ''             set the repeat's last run
   'GET', key, ms, value                                       expect this value, and then renew the key for ms
   'HGET' or 'SCARD', key, field, value                        expect this reply, or '' for none
-  'ZSCORE', key, member, ''                                   expect this member
+  'PEXPIRE', key, ms, ''                                      expect this key, and renew it for ms
 
 Counts are pairs of an index and a number, all joined by spaces; see emq/monitoring/journal.py. Each is stored as
 ' index:number'. A streak is the failures since the task's last success. A key omits the base.
@@ -225,7 +225,7 @@ local function holds(command, key, field, value)
   elseif command == 'SCARD' then
     return redis.pcall('SCARD', key) == tonumber(value)
   end
-  return tonumber(redis.pcall('ZSCORE', key, field) or '') ~= nil
+  return redis.call('PEXPIRE', key, field) == 1
 end
 
 local RECORDERS = {

@@ -4,13 +4,15 @@ tick: report which upkeep a queue needs, so that an idle worker sends one comman
 For a caller that waits for work, it also wakes a worker if there are jobs, because EchoMQ's producers wake nobody.
 
 The reply's first four values are above 0 if there are jobs to claim, expired leases, flow signals, and parents or
-ordered lanes. `ms` is as in promote.lua. `repeats` lists the names and due times of the soonest repeats. `deaths` is
-above 0 if the hooks of dead jobs must be enqueued.
+ordered lanes. `ms` is as in promote.lua, but is also -1 if the queue has no jobs and `awaited` is still the next due
+time. `repeats` lists the names and due times of the soonest repeats. `deaths` is above 0 if the hooks of dead jobs must
+be enqueued.
 
 KEYS   1 pending    zset    waiting jobs without a lane
        2 base       string  emq:{q}:
 ARGV   1 waits      int     1 if the caller waits for a wake token; else 0
        2 copies     int     1 to list as many repeats as the caller copies, so that it sees a change; else 0
+       3 awaited    string  a repeat's due time for which the caller has already set a timer, server ms; or ''
 BUILT  ring         list    groups that can be served
        resting      zset    rate-limited groups
        meta         hash    `paused`
@@ -29,7 +31,7 @@ BUILT  ring         list    groups that can be served
 REPLY  {ready, lapsed, signals, sweeps, ms, repeats, deaths}  see above
 ]]
 local pending, base = KEYS[1], KEYS[2]
-local waits, copies = ARGV[1], ARGV[2]
+local waits, copies, awaited = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: wake
 
@@ -47,20 +49,23 @@ local key_count = redis.call('EXISTS', pending, ring, resting, active, stopping,
 if key_count == 0 then
   return { 0, 0, 0, 0, -1, {}, 0 }
 end
--- include: clock
 
 local function earliest(key)
   return tonumber(redis.call('ZRANGE', key, 0, 0, 'WITHSCORES')[2] or '') or math.huge
 end
 
 local repeats, soonest = {}, math.huge
-for _, index in ipairs({ intervals, cron }) do
-  local times = redis.call('ZRANGE', index, 0, copies == '1' and MAX_REPEATS or 0, 'WITHSCORES')
+for _, index in ipairs({ cron, intervals }) do
+  local times = key_count > 0 and redis.call('ZRANGE', index, 0, copies == '1' and MAX_REPEATS or 0, 'WITHSCORES') or {}
   if #times > 0 then
     key_count, soonest = key_count - 1, math.min(soonest, tonumber(times[2]))
-    repeats[#repeats + 1] = times
+    table.insert(repeats, 1, times)
   end
 end
+if key_count == 0 and soonest == tonumber(awaited) then
+  return { 0, 0, 0, 0, -1, repeats, 0 }
+end
+-- include: clock
 
 local ready, lapsed, signals, sweeps, records = 0, 0, 0, 0, 0
 if key_count > 0 then -- the other keys hold jobs

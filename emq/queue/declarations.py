@@ -23,8 +23,12 @@ from .lanes import set_rate
 
 if TYPE_CHECKING:
     from ..monitoring.journal import Entry
+    from .repeats import Repeat
 
 DECLARATION_TTL_S = 60
+
+SCHEDULE_TTL_S = 75
+"""A schedule's declaration is renewed by every second heartbeat only, so it lasts one heartbeat longer."""
 
 TASK_LANES = "TSK"
 """A task that has a limit or a rate gets a lane of its own. This is the prefix of those lanes' ids."""
@@ -48,17 +52,14 @@ class Schedule:
         times = f"{self.cron} {self.tz}" if self.cron else f"every {self.every_ms / 1_000:.10g} s"
         return times if self.overlap else f"{times}, without overlap"
 
-    def checks(self) -> list[Entry]:
-        """Return the checks with which a heartbeat verifies that this repeat is still registered.
+    def matches(self, repeat: Repeat | None) -> bool:
+        """Return whether a stored repeat has these settings.
 
-        The payload is not checked, because each Django worker declares a different one.
+        The payload is not compared, because each Django worker declares a different one.
         """
-        record, cron = f"repeat:{self.name}", self.cron and " ".join([*self.cron.split(), self.tz])
-        return [
-            ("ZSCORE", "cron" if cron else "repeat", self.name, ""),
-            ("HGET", record, "cron" if cron else "every_ms", cron or self.every_ms),
-            ("HGET", record, "group", self.lane or ""),
-        ]
+        cron = " ".join([*self.cron.split(), self.tz]) if self.cron else ""
+        settings = (cron, self.every_ms, self.lane or "", self.overlap)
+        return repeat is not None and (repeat.cron, repeat.every_ms, repeat.group, repeat.overlap) == settings
 
     async def apply(self, queue: Queue) -> bool:
         """Register the repeat, and return whether its schedule is new."""
@@ -149,9 +150,6 @@ class Declarations:
 
     Attributes:
         log: the logger for changes and failures.
-        checks: the entries with which a heartbeat verifies and renews the declarations, so that :meth:`sync` need not
-            run again. It is empty while the server lists declarations that this worker does not make, because only
-            :meth:`sync` can withdraw those when they expire.
         schedules: the declared repeats.
         generation: a random value that was stored in the queue before the limits and rates were applied, or empty.
             The worker passes it with each claim. If the server has lost its data since, the value differs and the
@@ -167,7 +165,7 @@ class Declarations:
         self._declared = {declaration.name: declaration for declaration in declared}
         self._adopts = adopts
         self._has_synced = False
-        self.checks: Sequence[Entry] = ()
+        self._are_in_force = False
         self.generation: str = ""
         self.schedules: list[Schedule] = [each for each in declared if isinstance(each, Schedule)]
 
@@ -176,23 +174,40 @@ class Declarations:
         limits = [each for each in self._declared.values() if not isinstance(each, Schedule)]
         return Declarations(self._queue, limits, log=self.log)
 
+    def checks(self, *, renews_schedules: bool) -> list[Entry]:
+        """Return the entries with which a heartbeat verifies and renews the declarations, in place of :meth:`sync`.
+
+        There are none while the server has declarations that this worker does not make, because only :meth:`sync` can
+        withdraw or replace those when they expire. The settings of schedules are left to :meth:`match`.
+        """
+        if not self._are_in_force:
+            return []
+        checks: list[Entry] = [("SCARD", "declarations", "", len(self._declared))]
+        for name, declaration in self._declared.items():
+            if not isinstance(declaration, Schedule):
+                checks += [_renewal(name, str(declaration)), *declaration.checks()]
+            elif renews_schedules:
+                checks.append(("PEXPIRE", f"declared:{name}", str(SCHEDULE_TTL_S * 1_000), ""))
+        return checks
+
+    def match(self, repeats: Iterable[Repeat]) -> bool:
+        """Return whether every declared schedule is among these stored repeats."""
+        by_name = {repeat.name: repeat for repeat in repeats}
+        return all(schedule.matches(by_name.get(schedule.name)) for schedule in self.schedules)
+
     async def sync(self) -> None:
         """Apply and renew these declarations, and withdraw those that no running worker makes.
 
         Raises:
             ServerRefused, NotSent, Uncertain: some declarations may not have been applied. It is safe to retry.
         """
-        self.checks = ()
+        self._are_in_force = False
         generation = await self._read_generation() if len(self.schedules) < len(self._declared) else ""
-        await asyncio.gather(*map(self._renew, self._declared.values()))
+        renewed = await asyncio.gather(*map(self._renew, self._declared.values()))
         self._has_synced, self.generation = True, generation
         if others := await self._names() - self._declared.keys():
             await asyncio.gather(*map(self._withdraw_if_expired, others))
-            return
-        checks: list[Entry] = [("SCARD", "declarations", "", len(self._declared))]
-        for name, declaration in self._declared.items():
-            checks += [_renewal(name, str(declaration)), *declaration.checks()]
-        self.checks = checks
+        self._are_in_force = all(renewed) and not others
 
     async def _read_generation(self) -> str:
         meta = self._keys.meta
@@ -200,7 +215,8 @@ class Declarations:
         _, generation = await self._queue.conn.pipeline(commands)
         return (checked(generation) or b"").decode()
 
-    async def _renew(self, declaration: Declaration) -> None:
+    async def _renew(self, declaration: Declaration) -> bool:
+        """Apply and renew a declaration. Return false instead if another worker's setting has replaced it."""
         conn, key, setting = self._queue.conn, self._keys.declared + declaration.name, str(declaration)
         if not isinstance(declaration, Schedule):
             task_key = _task_key(self._queue, declaration.lane)
@@ -211,7 +227,7 @@ class Declarations:
         # If two workers declare different settings under one name, the one that started last wins, and the other
         # stops renewing. If they kept overwriting each other, a repeat's next due time would be reset each time.
         if self._has_synced and await conn.command("GET", key) not in (None, setting.encode()):
-            return
+            return False
         commands = [
             ("SET", key, setting, "EX", DECLARATION_TTL_S),
             ("SADD", self._keys.declarations, declaration.name),
@@ -226,6 +242,7 @@ class Declarations:
                 setting,
                 extra={"event_key": "emq.declarations.registered"},
             )
+        return True
 
     async def _names(self) -> set[str]:
         names: list[bytes] = [*await self._queue.conn.command("SMEMBERS", self._keys.declarations)]

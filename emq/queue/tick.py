@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from ..keys import Keyspace
 from ..scripts import script
@@ -21,11 +21,16 @@ class Needs(NamedTuple):
     signals: int = 1
     sweeps: int = 1
     due_ms: int = 0
-    repeats: object = 0
+    repeats: Any = 0
     deaths: int = 0
 
+    @property
+    def next_repeat_ms(self) -> bytes:
+        """The due time of the soonest repeat as the server wrote it, or empty if no repeat is listed."""
+        return min((times[1] for times in self.repeats or ()), key=float, default=b"")
 
-async def read_needs(queue: Queue, *, waits: bool, copies: bool) -> Needs:
+
+async def read_needs(queue: Queue, *, waits: bool, copies: bool, awaited_ms: bytes = b"") -> Needs:
     """Return the maintenance that the queue needs.
 
     Args:
@@ -33,8 +38,10 @@ async def read_needs(queue: Queue, *, waits: bool, copies: bool) -> Needs:
             wakes a worker. This is needed because EchoMQ's producers do not wake workers.
         copies: whether to list the names and due times of all the repeats that the caller keeps copies of, so that it
             can see whether they have changed. Otherwise, only the soonest repeats are listed.
+        awaited_ms: the `Needs.next_repeat_ms` of an earlier tick, if the caller has set a timer for it. While that is
+            still the next due time, the script does not read the clock, which saves a command.
 
     Source: lua/tick.lua
     """
-    k = Keyspace(queue.name)
-    return Needs(*await queue.conn.run(script("tick"), (k.pending, k.base), (int(waits), int(copies))))
+    k, args = Keyspace(queue.name), (int(waits), int(copies), awaited_ms)
+    return Needs(*await queue.conn.run(script("tick"), (k.pending, k.base), args))

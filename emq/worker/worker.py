@@ -148,7 +148,7 @@ class Worker:
             self._flow_delivery.wake,
             self._hook_delivery.wake,
             self._waiting,
-            self._watch_repeats,
+            self._on_repeats,
         )
         self._publisher = EventPublisher(queue.events, self._options.events)
         self._death_reporter = DeathReporter(queue, self._workload)
@@ -585,6 +585,10 @@ class Worker:
         outbox = {"outbox": self._outbox_relay.problem} if self._outbox_relay else {}
         is_serial = self._workload.turn is not None
         return {"stuck": self.stuck, "stopping": self._stopping.is_set(), "serial": is_serial, **outbox}
+
+    def _on_repeats(self, stored: Iterable[Repeat]) -> None:
+        self._declarer.on_repeats(stored)
+        self._watch_repeats(stored)
 
     def _watch_repeats(self, stored: Iterable[Repeat]) -> None:
         declared = [(each.name, each.payload.encode(), each.lane) for each in self._schedules]

@@ -24,7 +24,8 @@ class Waiting:
     """Blocks an idle worker until a wake token arrives.
 
     A tick is the worker's periodic check of the queue. One wait can safely last for several ticks: if a job has arrived
-    without a wake token, the next tick finds the job and sends a token, which ends the wait.
+    without a wake token, the next tick finds the job and sends a token, which ends the wait. While the ticks find no
+    job, a request that times out is sent again at once, because a claim would find no job either.
 
     Attributes:
         pop: the blocking request that is in flight, or ``None`` if the worker is not waiting.
@@ -38,6 +39,7 @@ class Waiting:
         self._is_long = False
         self._has_ticks = True
         self._expects_token = False
+        self._is_empty = False
         self.pop: asyncio.Future[bytes | None] | None = None
         self.answered_at: float | None = None
 
@@ -51,12 +53,17 @@ class Waiting:
 
         The wait lasts at most one tick if ``max_s`` is given, or if ticks or other requests are failing.
         """
+        failures = self._retries.connection_failures
+        while not await self._pop(tick_s, max_s):
+            if not self._is_empty or self._retries.lasts or self._retries.connection_failures != failures:
+                return False
+        return True
+
+    async def _pop(self, tick_s: float, max_s: float | None) -> bool:
         task = cast("asyncio.Task[None]", asyncio.current_task())
         cancel_count = task.cancelling()
-        self._is_long, self._expects_token = (
-            max_s is None and self._has_ticks and not self._retries.lasts,
-            False,
-        )
+        self._is_long = max_s is None and self._has_ticks and not self._retries.lasts
+        self._expects_token = self._is_empty = False
         if self._is_long:
             timeout_s = max(min(WAIT_TICKS * tick_s, MAX_WAIT_S), 1.5 * tick_s)
         else:
@@ -74,6 +81,8 @@ class Waiting:
 
     def interrupt(self) -> None:
         """End the wait by cancelling its request, which closes the connection that the request was blocking."""
+        # Neither an earlier tick, nor one that is answered before the request has ended, may renew the wait.
+        self._is_long = self._is_empty = False
         if self.pop is not None:
             self.pop.cancel()
 
@@ -89,4 +98,4 @@ class Waiting:
             self.interrupt()
         elif not has_jobs:
             self.answered_at = time.monotonic()
-        self._expects_token = bool(has_jobs)
+        self._expects_token, self._is_empty = bool(has_jobs), has_jobs is False

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from ...errors import Closed, NotSent, Uncertain
@@ -14,6 +14,7 @@ from ..retries import Retries
 if TYPE_CHECKING:
     from ...monitoring.journal import Entry
     from ...queue.declarations import Declarations
+    from ...queue.repeats import Repeat
 
 SYNC_INTERVAL_S = 15.0
 
@@ -25,6 +26,8 @@ class Declarer:
     """Syncs a queue's declarations, if the worker's handler has any.
 
     A sync takes several commands for each declaration, so it is skipped while the heartbeat finds them in force.
+    The heartbeat does not read the schedules. They are compared with the worker's copies of the queue's repeats, which
+    costs no command.
 
     Attributes:
         ready: set once the worker may claim jobs and fire repeats. Earlier, it could exceed a new limit, or fire a
@@ -38,6 +41,7 @@ class Declarer:
         self._known_failures = 0
         self._are_lost = False
         self._renewed_at = 0.0
+        self._renews_schedules = self._schedules_match = True
         self._is_due = asyncio.Event()
         self.ready: asyncio.Event = asyncio.Event()
         if declarations is None:
@@ -61,11 +65,22 @@ class Declarer:
     @property
     def checks(self) -> Sequence[Entry]:
         """What the next heartbeat should check and renew. Thread-safe."""
-        return self._declarations.checks if self._declarations else ()
+        if self._declarations is None:
+            return ()
+        return self._declarations.checks(renews_schedules=self._renews_schedules)
+
+    def on_repeats(self, stored: Iterable[Repeat]) -> None:
+        """Compare the schedules with new copies of the queue's repeats.
+
+        If they differ, a sync follows the next heartbeat. Syncing at once would make two workers that declare different
+        lanes for one schedule overwrite each other without a pause.
+        """
+        self._schedules_match = self._declarations is None or self._declarations.match(stored)
 
     def on_checked(self, are_in_force: bool) -> None:
         """Take a heartbeat's answer to :attr:`checks`. Thread-safe."""
-        if are_in_force:
+        self._renews_schedules = not self._renews_schedules
+        if are_in_force and self._schedules_match:
             self._renewed_at = time.monotonic()
         else:
             call_on(self._loop, self._is_due.set)
@@ -81,6 +96,7 @@ class Declarer:
         self._loop = asyncio.get_running_loop()
         while self._declarations is not None:
             self._is_due.clear()
+            self._renews_schedules = self._schedules_match = True
             failures = self._retries.connection_failures
             try:
                 await self._declarations.sync()

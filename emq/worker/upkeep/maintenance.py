@@ -17,6 +17,7 @@ from ...queue.flow_sweep import sweep_page
 from ...queue.jobs import Queue
 from ...queue.lane_sweep import LaneSweep
 from ...queue.tick import Needs, read_needs
+from ...support.clock import now
 from ..claiming.waiting import Waiting
 from ..options import WorkerOptions
 from ..retries import Retries
@@ -35,6 +36,10 @@ SWEEP_INTERVAL_TICKS = 5
 COPY_INTERVAL_TICKS = 120
 """How often repeats that look unchanged are copied anyway. A tick sees only their names and due times, so it misses a
 new payload, and a loss of data that was repaired between ticks."""
+
+CLOCK_INTERVAL_S = 30.0
+"""How long ticks rely on the timer for the next repeat before one reads the server's clock again. That corrects the
+timer if the clocks have drifted apart, or if the server's clock has been set."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -120,6 +125,7 @@ class Maintenance:
         self._on_repeats = on_repeats
         self._queue, keys = queue, Keyspace(queue.name)
         self._due_at = math.inf
+        self._awaited_ms, self._awaited_until = b"", -math.inf
         self._rescheduled = asyncio.Event()
         self._repeat_copies, self._next_copy_at = RepeatCopies(queue.conn, queue.name), -math.inf
         self._copied: tuple[object, int] | None = None
@@ -176,6 +182,9 @@ class Maintenance:
         if needs.due_ms > 0:
             # Keep an earlier time, which a promotion may have learned since the server answered.
             self._due_at = min(self._due_at, time.monotonic() + (needs.due_ms + 1) / 1000)
+        if needs.due_ms >= 0:
+            self._awaited_ms = needs.next_repeat_ms
+            self._awaited_until = now() + min(needs.due_ms / 1000, CLOCK_INTERVAL_S)
         if copies and is_done:
             await self._copy_repeats(needs.repeats)
         if needs.due_ms == 0:
@@ -184,11 +193,13 @@ class Maintenance:
         return is_done and not sum([await sweep.step() for sweep in sweeps])
 
     async def _read_needs(self, copies: bool) -> Needs:
-        needs = None
+        needs, awaited_ms = None, self._awaited_ms if now() < self._awaited_until else b""
         # Only a successful reap and promotion end an outage, so never skip them during one. They also report errors.
         if not self._retries.lasts:
             try:
-                needs = await read_needs(self._queue, waits=self._waiting.relies_on_ticks, copies=copies)
+                needs = await read_needs(
+                    self._queue, waits=self._waiting.relies_on_ticks, copies=copies, awaited_ms=awaited_ms
+                )
             except Exception as error:
                 self._retries.connection_failures += isinstance(error, NotSent | Uncertain)
         self._waiting.on_tick(None if needs is None else bool(needs.claim))
@@ -257,4 +268,5 @@ class Maintenance:
             self._copied, self._extra_tick_at = None, self._next_copy_at
         # Add 1 ms, because server time is in whole milliseconds, and waking slightly early would find no job due.
         self._due_at = math.inf if next_due_ms is None else time.monotonic() + (next_due_ms + 1) / 1000
+        self._awaited_until = -math.inf
         return promoted_count

@@ -11,6 +11,7 @@ from emq.keys import Keyspace
 from emq.monitoring.journal import read_tasks
 from emq.queue.tick import Needs, read_needs
 from emq.worker.claiming import waiting
+from emq.worker.retries import Retries
 from tests.emq.runtime.conftest import enqueued, expire_lease, until_idle
 from tests.support.waiting import running, until
 
@@ -74,3 +75,55 @@ async def test_a_job_without_a_wake_token_does_not_wait_for_the_blocking_pop(
         await until(lambda: worker.stats.completed == 1)
 
     assert [task.last_run.id for task in await read_tasks(jobs)] == [id]
+
+
+async def test_a_tick_omits_only_the_due_time_that_its_caller_awaits(jobs: emq.Queue, keys: Keyspace) -> None:
+    async def due_ms() -> int:
+        return (await read_needs(jobs, waits=False, copies=False, awaited_ms=awaited_ms)).due_ms
+
+    await jobs.conn.command("ZADD", keys.cron, 10**14, "a")
+    await jobs.conn.command("ZADD", keys.repeat, 9 * 10**13, "b")
+    awaited_ms = (await needs_of(jobs)).next_repeat_ms
+    assert await due_ms() == -1
+
+    await jobs.conn.command("ZADD", keys.cron, 1, "sooner")
+    assert await due_ms() == 0
+
+    await jobs.conn.command("ZREM", keys.cron, "sooner")
+    await enqueued(jobs, 1)
+    assert await due_ms() == DAY_MS
+
+
+@pytest.mark.parametrize(
+    ("events", "requests"),
+    [
+        (["no job"], 2),
+        ([], 1),
+        (["no job", "a job"], 1),
+        (["no job", "a failed request"], 1),
+        (["no job", "a stop"], 1),
+        (["a stop", "no job"], 1),
+    ],
+    ids=str,
+)
+async def test_a_wait_is_renewed_without_a_claim_only_if_its_last_tick_found_no_job(
+    jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch, events: list[str], requests: int
+) -> None:
+    retries, pops = Retries(jobs.name, asyncio.Event()), []
+    wait = waiting.Waiting(jobs, retries)
+    actions = {
+        "no job": lambda: wait.on_tick(False),
+        "a job": lambda: wait.on_tick(True),
+        "a failed request": lambda: setattr(retries, "connection_failures", 1),
+        "a stop": wait.interrupt,
+    }
+
+    async def time_out(*args: object) -> None:
+        pops.append(args)
+        for event in events if len(pops) == 1 else ():
+            actions[event]()
+
+    monkeypatch.setattr(emq.Connector, "block_pop", time_out)
+
+    assert not await wait.wait(1, None)
+    assert len(pops) == requests

@@ -3,20 +3,19 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
+import math
+from collections.abc import AsyncIterator, Awaitable, Callable
 from types import SimpleNamespace
 
 import pytest
 
 import emq
+from emq.queue.declarations import Declarations, Schedule
 from emq.worker.upkeep import declarer, heartbeat, maintenance
 from tests.support.servers import Kind, ServerProcess
 from tests.support.waiting import running, until
 
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.parametrize("own_real_server", [Kind.VALKEY], indirect=True, ids=str),
-]
+pytestmark = pytest.mark.parametrize("own_real_server", [Kind.VALKEY], indirect=True, ids=str)
 
 DAY_S = 86_400
 
@@ -37,6 +36,7 @@ class IdleWorker:
         monkeypatch.setattr(emq.Connector, "block_pop", pop_on_request)
         monkeypatch.setattr(maintenance, "time", SimpleNamespace(monotonic=lambda: self._now_s))
         monkeypatch.setattr(maintenance.Maintenance, "tick_interval_s", lambda _: poll_s)
+        monkeypatch.setattr(maintenance, "now", lambda: self._now_s)
         for timer in (
             "maintenance.Maintenance.run",
             "heartbeat.Heartbeat.run",
@@ -52,14 +52,22 @@ class IdleWorker:
             assert await self.worker._maintenance._tick(is_first=False)
 
     async def beat(self) -> None:
-        assert await self._heartbeat._send(self._jobs, self.worker._declarer.checks)
+        """Send two heartbeats, because only one of them renews the schedules."""
+        for _ in range(2):
+            assert await self._heartbeat._send(self._jobs, self.worker._declarer.checks)
+            self.worker._declarer.on_checked(True)
 
     async def end_wait(self) -> None:
-        """Let the wait for work time out. The worker claims nothing, and waits again."""
+        """Let the wait for work time out, after a tick that found no job. The worker then waits again."""
         await until(lambda: self.waits_s)
+        self.worker._waiting.on_tick(False)
         count = len(self.waits_s)
         self._may_pop.release()
         await until(lambda: len(self.waits_s) > count)
+
+    async def is_sync_due(self) -> bool:
+        await asyncio.sleep(0)  # a heartbeat answers through the loop
+        return self.worker._declarer._is_due.is_set()
 
     async def sync(self) -> None:
         if declarations := self.worker._declarer._declarations:
@@ -77,7 +85,7 @@ async def commands_of(step: Callable[[], Awaitable[None]], conn: emq.Connector) 
 
 @pytest.mark.parametrize(
     ("schedules", "poll_s", "budget"),
-    [(0, 1, 424_000), (1, 1, 720_000), (20, 1, 1_350_000), (1, 30, 141_000)],
+    [(0, 1, 250_000), (1, 1, 345_000), (20, 1, 435_000), (1, 30, 80_000)],
 )
 async def test_an_idle_worker_stays_within_its_daily_budget(
     own_real_server: ServerProcess, monkeypatch: pytest.MonkeyPatch, schedules: int, poll_s: int, budget: int
@@ -93,7 +101,7 @@ async def test_an_idle_worker_stays_within_its_daily_budget(
             intervals_s = {
                 idle.end_wait: idle.waits_s[-1],
                 idle.tick: poll_s * maintenance.COPY_INTERVAL_TICKS,
-                idle.beat: heartbeat.QUIET_INTERVAL_S,
+                idle.beat: 2 * heartbeat.QUIET_INTERVAL_S,
                 idle.sync: declarer.MAX_SYNC_INTERVAL_S,
             }
             daily = {
@@ -120,6 +128,7 @@ async def test_an_idle_worker_stays_within_its_daily_budget(
         ),
     ],
 )
+@pytest.mark.slow
 async def test_a_changed_repeat_is_copied_in_time_to_be_restored(
     own_real_server: ServerProcess,
     monkeypatch: pytest.MonkeyPatch,
@@ -142,3 +151,90 @@ async def test_a_changed_repeat_is_copied_in_time_to_be_restored(
         await idle.tick(1)
 
         assert await jobs.repeats.browse() == changed
+
+
+@pytest.fixture
+async def scheduled(
+    own_real_server: ServerProcess, monkeypatch: pytest.MonkeyPatch
+) -> AsyncIterator[tuple[IdleWorker, emq.Queue]]:
+    """An idle worker that has registered a schedule, and whose ticks no longer read the server's clock."""
+    app = emq.App(own_real_server.url)
+    app.task(name="report", cron="0 3 29 2 *", priority=5)(lambda: None)
+    async with emq.connect(own_real_server.url) as conn:
+        idle = IdleWorker(jobs := conn.queue("default"), app, 1, monkeypatch)
+        async with running(idle.worker):
+            await idle.end_wait()
+            await idle.tick(3)
+            yield idle, jobs
+
+
+@pytest.mark.parametrize("index", ["cron", "repeat"])
+@pytest.mark.slow
+async def test_the_next_tick_fires_a_repeat_that_woke_nobody(scheduled, index: str) -> None:
+    idle, jobs = scheduled
+    base = emq.Keyspace(jobs.name).base
+    schedule = ("cron", "0 3 29 2 * UTC") if index == "cron" else ("every_ms", 10**13)
+    await jobs.conn.command("HSET", f"{base}repeat:new", *schedule, "template", "a")
+    await jobs.conn.command("ZADD", base + index, 1, "new")
+
+    await idle.tick(1)
+
+    assert (await jobs.counts()).waiting == 1
+
+
+@pytest.mark.slow
+async def test_ticks_correct_the_timer_of_a_repeat_from_the_servers_clock(scheduled) -> None:
+    idle, _ = scheduled
+    idle.worker._maintenance._due_at = math.inf
+
+    await idle.tick(1)
+    assert idle.worker._maintenance._due_at == math.inf
+
+    await idle.tick(round(maintenance.CLOCK_INTERVAL_S))
+    assert idle.worker._maintenance._due_at < math.inf
+
+
+@pytest.mark.parametrize(
+    ("command", "ticks"),
+    [
+        pytest.param("ZREM {}cron task:report", 1, id="cancelled"),
+        pytest.param("DEL {}repeat:task:report", maintenance.COPY_INTERVAL_TICKS, id="record deleted"),
+        pytest.param("HSET {}repeat:task:report cron other", maintenance.COPY_INTERVAL_TICKS, id="cron"),
+        pytest.param("HDEL {}repeat:task:report group", maintenance.COPY_INTERVAL_TICKS, id="lane"),
+        pytest.param("HSET {}repeat:task:report overlap 0", maintenance.COPY_INTERVAL_TICKS, id="overlap"),
+    ],
+)
+@pytest.mark.slow
+async def test_the_heartbeat_after_a_change_to_a_schedule_asks_for_a_sync(
+    scheduled, command: str, ticks: int
+):
+    idle, jobs = scheduled
+    await idle.beat()
+    assert not await idle.is_sync_due()
+
+    await jobs.conn.command(*command.format(emq.Keyspace(jobs.name).base).split())
+    await idle.tick(ticks)
+    await idle.beat()
+
+    assert await idle.is_sync_due()
+
+
+@pytest.mark.slow
+async def test_a_schedule_is_renewed_to_outlast_two_missed_heartbeats(scheduled) -> None:
+    idle, jobs = scheduled
+    key = emq.Keyspace(jobs.name).declared + "task:report"
+    await jobs.conn.command("PEXPIRE", key, 30_000)
+
+    await idle.beat()
+
+    assert await jobs.conn.command("PTTL", key) > 4 * heartbeat.QUIET_INTERVAL_S * 1_000
+
+
+@pytest.mark.slow
+async def test_a_worker_does_not_renew_the_schedule_that_has_replaced_its_own(scheduled) -> None:
+    idle, jobs = scheduled
+    await Declarations(jobs, [Schedule("task:report", "", None, cron="0 4 29 2 *")]).sync()
+
+    await idle.sync()
+
+    assert not idle.worker._declarer.checks
