@@ -12,7 +12,7 @@ import weakref
 from _thread import RLock  # gevent does not patch this lock, so code that holds it must not yield
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
 from types import TracebackType
-from typing import Any, Concatenate, Final, Generic, ParamSpec, TypeVar, cast
+from typing import Any, Concatenate, Final, Generic, ParamSpec, TypeVar
 
 from .backoff import until_reached
 from .connection.connector import REMEMBER_MS, Connector, connect, log
@@ -143,11 +143,18 @@ class _Blocking(Generic[Target_co]):
         thread = self._producer.line()
         return thread.run(self._run(thread, operation))
 
-    def _enqueue(self, operation: Callable[[Target_co], Coroutine[Any, Any, T]]) -> T:
+    def _enqueue(
+        self: _Blocking[Target],
+        operation: Callable[Concatenate[Target, P], Coroutine[Any, Any, T]],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> T:
         """Like `call`, for an operation that only enqueues one job, and can therefore run in this thread."""
-        if (direct := self._producer.line().direct) is None:
-            return self.call(operation)
-        return run_now(operation(self._resolve(cast("Connector", direct))))
+        direct: Any = self._producer.line().direct
+        if direct is None:
+            return self.call(lambda target: operation(target, *args, **kwargs))
+        return run_now(operation(self._resolve(direct), *args, **kwargs))
 
     async def acall(self, operation: Callable[[Target_co], Awaitable[T]]) -> T:
         """Like `call`, but await it on any event loop."""
@@ -200,7 +207,7 @@ def _enqueueing(
 
     @functools.wraps(method)
     def call(self: _Blocking[Target], /, *args: P.args, **kwargs: P.kwargs) -> T:
-        return self._enqueue(lambda target: method(target, *args, **kwargs))
+        return self._enqueue(method, *args, **kwargs)
 
     return call
 

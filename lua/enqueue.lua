@@ -19,6 +19,24 @@ local pending, base = KEYS[1], KEYS[2]
 -- include: wake
 -- include: admit
 -- include: error_of
+
+local function enqueue(id, payload, row, is_unknown)
+  if string.sub(id, 1, 3) ~= 'JOB' then
+    return redis.error_reply('EMQKIND a job id must begin with JOB')
+  end
+  if not is_unknown and is_known(row) then
+    return 0
+  end
+  return admit(base, row, pending, id, payload) and 1 or 0
+end
+
+-- Most calls carry one job. Return before defining a batch's functions, which Lua would create anew for each call.
+if #ARGV == 2 then
+  local id = ARGV[1]
+  local ok, verdict = pcall(enqueue, id, ARGV[2], base .. 'job:' .. id)
+  return { ok and verdict or error_of(type(verdict) == 'table' and verdict or { err = tostring(verdict) }) }
+end
+
 -- include: each
 
 local args, rows, count = ARGV, {}, #ARGV / 2
@@ -30,18 +48,8 @@ end
 -- detects.
 local all_unknown = none_known(rows)
 
-local function enqueue(i)
-  local id, row = args[2 * i - 1], rows[i]
-  if string.sub(id, 1, 3) ~= 'JOB' then
-    return redis.error_reply('EMQKIND a job id must begin with JOB')
-  end
-  if not all_unknown and is_known(row) then
-    return 0
-  end
-  if not admit(base, row, pending, id, args[2 * i]) then
-    return 0
-  end
-  return 1
+local function check_and_enqueue(i)
+  return enqueue(args[2 * i - 1], args[2 * i], rows[i], all_unknown)
 end
 
 local was_empty = false
@@ -68,10 +76,10 @@ local function create(i)
 end
 
 local ran, all_new = false, false
-if all_unknown and count > 1 then
+if all_unknown then
   ran, all_new = pcall(add_all)
 end
-local verdicts = each(count, ran and all_new and create or enqueue)
+local verdicts = each(count, ran and all_new and create or check_and_enqueue)
 for i = 1, was_empty and count or 0 do
   if verdicts[i] == 1 then
     wake(base)

@@ -11,7 +11,6 @@ from ..backoff import Backoff
 from ..durations import Duration
 from ..errors import MalformedArgument
 from ..keys import Keyspace
-from ..queue.jobs import Queue
 from ..queue.outgoing import send_one
 from ..queue.send_options import SendOptions
 from ..support.trace_context import with_trace
@@ -64,17 +63,21 @@ class AppSender(Generic[P, R]):
         """
         if self._transaction is not None:
             return self.prepare(*args, **kwargs).enqueue()
-        queue = self._task._queue_of(self._chosen_queue)
-        id, duplicate = queue._enqueue(self._sending(args, kwargs))
-        return SyncTaskHandle(queue, id, self._task.decode_result, duplicate)
+        task, options = self._task, self._options
+        queue, payload = task._queue_of(self._chosen_queue), with_trace(task.arguments.encode(args, kwargs))
+        id, duplicate = queue._enqueue(send_one, payload, options, resends=True, attempts=task.attempts)
+        return SyncTaskHandle(queue, id, task.decode_result, duplicate)
 
     async def aenqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskHandle[R]:
         """Like `enqueue`, without blocking the event loop. The handle's methods are awaited too."""
         if self._transaction is not None:
             return await self.prepare(*args, **kwargs).aenqueue()
-        queue = self._task._queue_of(self._chosen_queue)
-        id, duplicate = await queue.acall(self._sending(args, kwargs))
-        return TaskHandle(queue, id, self._task.decode_result, duplicate)
+        task, options = self._task, self._options
+        queue, payload = task._queue_of(self._chosen_queue), with_trace(task.arguments.encode(args, kwargs))
+        id, duplicate = await queue.acall(
+            lambda queue: send_one(queue, payload, options, resends=True, attempts=task.attempts)
+        )
+        return TaskHandle(queue, id, task.decode_result, duplicate)
 
     def prepare(self, /, *args: P.args, **kwargs: P.kwargs) -> PreparedCall[R]:
         """Return a call for `App.enqueue_many` or for a flow. This does not contact the server.
@@ -84,10 +87,6 @@ class AppSender(Generic[P, R]):
         """
         payload = self._task.arguments.encode(args, kwargs)
         return PreparedCall(self._task, payload, self._options, self._transaction, self._chosen_queue)
-
-    def _sending(self, args: object, kwargs: object) -> Callable[[Queue], Awaitable[tuple[str, bool]]]:
-        payload, attempts = with_trace(self._task.arguments.encode(args, kwargs)), self._task.attempts
-        return lambda queue: send_one(queue, payload, self._options, resends=True, attempts=attempts)
 
 
 class AppTask(BaseTask[CallParams, P, R], AppSender[P, R]):

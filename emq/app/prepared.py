@@ -16,10 +16,11 @@ from ..outbox.rows import new_row
 from ..outbox.store import AppOutbox
 from ..queue.flows import NO_LANE, Child, OnDeath
 from ..queue.jobs import Queue
-from ..queue.outgoing import Answers, Batch, Outgoing, resending, send_batch
+from ..queue.outgoing import Answers, Batch, Outgoing, resend, send_batch
 from ..queue.send_options import SendOptions
 from ..queue.validation import encode_payload, raise_if_refused, require_keys
 from ..results import DUPLICATE, ENQUEUED, Refused
+from ..support.clock import now
 from ..support.trace_context import with_trace
 from .handles import SyncTaskHandle, TaskHandle
 
@@ -183,9 +184,13 @@ async def _send(any_queue: Queue, calls: Sequence[PreparedCall[Any]]) -> Answers
         [call._options for call in calls],
         [call._children for call in calls],
     )
+    send, sent_at = partial(send_batch, any_queue.conn, batch), now()
     try:
-        send = partial(send_batch, any_queue.conn, batch)
-        return await resending(send, batch.ids, lambda: any(call._has_single_attempt() for call in calls))
+        try:
+            return await send()
+        except Uncertain as error:
+            has_single_attempt = any(call._has_single_attempt() for call in calls)
+            return await resend(send, batch.ids, error, sent_at, has_single_attempt=has_single_attempt)
     except Uncertain as error:
         error.add_note("Enqueueing the same prepared calls again adds only the missing jobs.")
         raise

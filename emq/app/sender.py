@@ -55,7 +55,7 @@ class Sender(Generic[EnqueueParams, R]):
             payload = with_trace(self._task.payload(*args, **kwargs))
             return watched(lambda: self._enqueue(queue, payload), payload)
         sync_queue, payload = require_sync(queue), with_trace(self._task.payload(*args, **kwargs))
-        id, duplicate = sync_queue._enqueue(lambda queue: send_one(queue, payload, self._options))
+        id, duplicate = sync_queue._enqueue(send_one, payload, self._options)
         return SyncTaskHandle(sync_queue, id, self._task.decode_result, duplicate)
 
     async def _enqueue(self, queue: Queue, payload: str) -> TaskHandle[R]:

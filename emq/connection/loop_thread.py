@@ -165,7 +165,7 @@ class LoopThread:
 
         It is also ``None`` where the caller must not block on a socket: under gevent, and in the loop's own thread.
         """
-        return None if greenlets.is_patched() or self._is_own_thread() else self._direct
+        return None if greenlets.is_patched() or _get_ident() == self._ident else self._direct
 
     def run(self, work: Coroutine[Any, Any, T]) -> T:
         """Run ``work`` and return its result. If the caller is interrupted, ``work`` is cancelled.
@@ -174,7 +174,7 @@ class LoopThread:
             Closed: the thread was closed before the call.
             Uncertain: the thread was closed during the call.
         """
-        if self._is_own_thread():
+        if _get_ident() == self._ident:
             work.close()
             raise EmqError(
                 "a blocking call inside queue.call() would wait for itself; await its async form instead"
@@ -224,9 +224,6 @@ class LoopThread:
                 return
             self._close_waiters.append(exit_signal)
         exit_signal.wait()
-
-    def _is_own_thread(self) -> bool:
-        return _get_ident() == self._ident
 
     def call_soon(self, callback: Callable[[], object]) -> bool:
         """Schedule a callback and return true. Once closing has begun, schedule nothing and return false."""

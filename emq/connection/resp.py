@@ -23,7 +23,8 @@ Call: TypeAlias = (
 """One call's keys, arguments and optional per-item argument columns, in the form that :func:`pack_items` takes."""
 
 # hiredis's type stub wrongly declares a one-element tuple.
-_pack_command: Callable[[tuple[Word, ...]], bytes] = cast(Any, hiredis.pack_command)
+pack_text: Callable[[tuple[Word, ...]], bytes] = cast(Any, hiredis.pack_command)
+"""Encode one command whose words are all text or bytes. `_as_text` says why it must not be given a number."""
 
 _TEXT = frozenset({str, bytes})
 
@@ -74,12 +75,12 @@ def reader() -> Any:
 
 def pack(words: Sequence[Word]) -> bytes:
     """Encode one command."""
-    return _pack_command(tuple(_as_text(words)))
+    return pack_text(tuple(_as_text(words)))
 
 
 def pack_script(sha: str, keys: Sequence[str], args: Iterable[Word]) -> bytes:
     """Encode one EVALSHA command."""
-    return _pack_command(("EVALSHA", sha, f"{len(keys)}", *keys, *_as_text(args)))
+    return pack_text(("EVALSHA", sha, f"{len(keys)}", *keys, *_as_text(args)))
 
 
 def _as_text(words: Iterable[Word]) -> list[Word]:

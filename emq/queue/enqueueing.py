@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from datetime import datetime
 from typing import Any, overload
 
-from ..connection.resp import pack_script
+from ..connection.resp import pack_text
 from ..durations import Milliseconds, as_ms
 from ..errors import EmptyPipeline, MalformedPayload, Uncertain
 from ..ids import is_valid, mint
@@ -111,7 +111,7 @@ class Enqueueing(QueueBase):
             # The id or the payload is invalid. `enqueue_many` builds the refusal that explains why.
             return (await self.enqueue_many([(id, payload)]))[0]
         k, lua_script = self._keys, script("enqueue")
-        frame = pack_script(lua_script.sha, (k.pending, k.base), (id, body))
+        frame = pack_text(("EVALSHA", lua_script.sha, "2", k.pending, k.base, id, body))
         try:
             (reply,) = await self._conn.flush_frames(lua_script, k.base, (frame,))
         except Uncertain as error:

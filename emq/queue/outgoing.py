@@ -58,17 +58,22 @@ async def send_one(
     """Enqueue a payload. Return the id of the job that will run, and whether that job already existed.
 
     Args:
-        resends: send the job once more if the reply is lost; see `resending`. ``attempts`` is then the task's attempt
+        resends: send the job once more if the reply is lost; see `resend`. ``attempts`` is then the task's attempt
             limit, which decides whether a late resend is safe.
     """
-    id = options.id or mint("JOB")
-    send = partial(_send_alike, queue, Batch([queue.name], [id], [payload], [options], [()]))
+    id, sent_at = options.id or mint("JOB"), now()
     try:
-        (verdict,), (holder,) = await (resending(send, [id], lambda: attempts == 1) if resends else send())
+        try:
+            (verdict,), (holder,) = await _send_alike(queue, (id,), (payload,), (options,), ((),))
+        except Uncertain as error:
+            if not resends:
+                raise
+            send = partial(_send_alike, queue, (id,), (payload,), (options,), ((),))
+            (verdict,), (holder,) = await resend(send, [id], error, sent_at, has_single_attempt=attempts == 1)
     except Uncertain as error:
         error.add_note(f"To retry without creating a second job, enqueue with .using(id={id!r}).")
         raise
-    return holder, raise_if_refused(id, verdict) is DUPLICATE
+    return holder, verdict is not ENQUEUED and raise_if_refused(id, verdict) is DUPLICATE
 
 
 async def send_batch(conn: Connector, batch: Batch, remember_ms: int | None = None) -> Answers:
@@ -89,7 +94,7 @@ async def send_batch(conn: Connector, batch: Batch, remember_ms: int | None = No
             else Batch._make([column[index] for index in indexes] for column in batch)
         )
         try:
-            part = await _send_alike(conn.queue(alike.queues[0], remember_ms=remember_ms), alike)
+            part = await _send_alike(conn.queue(alike.queues[0], remember_ms=remember_ms), *alike[1:])
         except (NotSent, Uncertain) as error:
             if isinstance(error, NotSent) and not answers:
                 raise
@@ -101,31 +106,32 @@ async def send_batch(conn: Connector, batch: Batch, remember_ms: int | None = No
     return verdicts, holders
 
 
-async def resending(
-    send: Callable[[], Awaitable[Answers]], ids: Sequence[str], has_single_attempt: Callable[[], bool]
+async def resend(
+    send: Callable[[], Awaitable[Answers]],
+    ids: Sequence[str],
+    first_error: Uncertain,
+    sent_at: float,
+    *,
+    has_single_attempt: bool,
 ) -> Answers:
-    """Send jobs, and send them once more if the reply is lost.
+    """Send jobs once more, because the reply to the send at ``sent_at`` was lost.
 
-    If the resend fails too, the error of the first send is raised. That error is also raised, without a resend, if a
-    job is limited to one attempt and `RESEND_WITHIN_S` has passed, because a resend could then run the job twice.
+    If the resend fails too, ``first_error`` is raised. That error is also raised, without a resend, if a job is limited
+    to one attempt and `RESEND_WITHIN_S` has passed, because a resend could then run the job twice.
     """
-    sent_at = now()
+    if has_single_attempt and now() - sent_at >= RESEND_WITHIN_S:
+        raise first_error
     try:
-        return await send()
-    except Uncertain as first_error:
-        if now() - sent_at >= RESEND_WITHIN_S and has_single_attempt():
-            raise
-        try:
-            verdicts, holders = await send()
-        except EmqError as error:
-            first_error.add_note(f"Resending failed: {error}")
-            raise first_error from error
-        # If the resend is refused, for example by a server that has become a replica, the first send may still have
-        # succeeded. The outcome therefore remains uncertain.
-        for verdict in verdicts:
-            if isinstance(verdict, Refused) and (verdict.transient or len(ids) == 1):
-                first_error.add_note(f"Resending failed: {verdict.code} {verdict.message}")
-                raise
+        verdicts, holders = await send()
+    except EmqError as error:
+        first_error.add_note(f"Resending failed: {error}")
+        raise first_error from error
+    # If the resend is refused, for example by a server that has become a replica, the first send may still have
+    # succeeded. The outcome therefore remains uncertain.
+    for verdict in verdicts:
+        if isinstance(verdict, Refused) and (verdict.transient or len(ids) == 1):
+            first_error.add_note(f"Resending failed: {verdict.code} {verdict.message}")
+            raise first_error
     # The resend reports a job as a duplicate if the first send enqueued it. The caller made only one call, so report
     # that job as enqueued.
     answers = zip(verdicts, holders, ids, strict=True)
@@ -151,15 +157,24 @@ def _kind(queue: str, options: SendOptions, children: Sequence[Child]) -> Hashab
     return queue, options.lane is None, options.key is None, options.ttl_ms, options.debounce_ms
 
 
-async def _send_alike(queue: Queue, batch: Batch) -> Answers:
+async def _send_alike(
+    queue: Queue,
+    ids: Sequence[str],
+    payloads: Sequence[str],
+    options: Sequence[SendOptions],
+    children: Sequence[Sequence[Child]],
+) -> Answers:
     """Send jobs that one request can carry, choosing the request that fits their options.
 
     Every job of a task is sent through this function.
     """
-    _, ids, payloads, options, children = batch
-    first, lanes = options[0], [each.lane or "" for each in options]
+    first = options[0]
+    if first.is_plain and not children[0]:
+        if len(ids) == 1:
+            return [await queue._enqueue_one(ids[0], payloads[0])], ids
+        return await queue.enqueue_many(zip(ids, payloads, strict=True)), ids
     if children[0]:
-        jobs = zip(ids, payloads, children, lanes, strict=True)
+        jobs = zip(ids, payloads, children, _lanes(options), strict=True)
         flows = [Flow((id, payload), steps, group=lane or None) for id, payload, steps, lane in jobs]
         return await queue.flows.enqueue_many(flows), ids
     if first.is_delayed:
@@ -169,14 +184,14 @@ async def _send_alike(queue: Queue, batch: Batch) -> Answers:
     if first.key is not None:
         keys, ttl_ms, debounce_ms = [each.key for each in options], first.ttl_ms, first.debounce_ms
         keyed = await queue._enqueue_keyed(
-            ids, payloads, refuse_invalid_ids(ids), keys, ttl_ms, debounce_ms, lanes
+            ids, payloads, refuse_invalid_ids(ids), keys, ttl_ms, debounce_ms, _lanes(options)
         )
         return [answer.verdict for answer in keyed], [answer.holder for answer in keyed]
-    if first.lane is not None:
-        return await queue.lanes.enqueue_many(zip(lanes, ids, payloads, strict=True)), ids
-    if len(ids) == 1:
-        return [await queue._enqueue_one(ids[0], payloads[0])], ids
-    return await queue.enqueue_many(zip(ids, payloads, strict=True)), ids
+    return await queue.lanes.enqueue_many(zip(_lanes(options), ids, payloads, strict=True)), ids
+
+
+def _lanes(options: Sequence[SendOptions]) -> list[str]:
+    return [each.lane or "" for each in options]
 
 
 def _terms(options: SendOptions) -> tuple[str, str, int]:

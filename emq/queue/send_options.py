@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from datetime import datetime
+from functools import cached_property
 
 from ..durations import Duration, optional_ms
 from ..errors import MalformedArgument
@@ -11,7 +12,7 @@ from ..ids import is_valid
 from .validation import to_unix_ms
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class SendOptions:
     """Where and when a job is enqueued; see `emq.Task.using`."""
 
@@ -64,3 +65,8 @@ class SendOptions:
     def is_delayed(self) -> bool:
         """Whether the job is scheduled for a given time or after a delay."""
         return self.at_ms is not None or bool(self.delay_ms)
+
+    @cached_property
+    def is_plain(self) -> bool:
+        """Whether the job has no delay, key or lane."""
+        return not self.is_delayed and self.key is None and self.lane is None

@@ -77,6 +77,8 @@ def encode_payload(payload: object) -> bytes:
     Raises:
         MalformedPayload: the value is neither bytes nor valid text, or is too large.
     """
+    if type(payload) is str and len(payload) <= VALUE_BYTES and payload.isascii():
+        return payload.encode()
     if is_oversized(payload) or len(body := _as_bytes(payload)) > VALUE_BYTES:
         raise MalformedPayload(TOO_LARGE_MESSAGE)
     return body

@@ -7,7 +7,7 @@ import contextlib
 import sys
 from collections.abc import Callable, Coroutine
 from functools import partial
-from typing import Any, TypeVar, cast
+from typing import Any, TypeVar
 
 if sys.version_info >= (3, 14):
     from inspect import iscoroutinefunction
@@ -57,7 +57,8 @@ def run_now(work: Coroutine[Any, Any, T]) -> T:
     try:
         work.send(None)
     except StopIteration as finished:
-        return cast("T", finished.value)
+        value: T = finished.value
+        return value
     raise AssertionError("the coroutine must never suspend")
 
 

@@ -11,6 +11,7 @@ import pytest
 
 import emq
 from emq.queue import outgoing
+from emq.queue.send_options import SendOptions
 from emq.scripts import script
 from emq.testing import run_until_empty
 from tests.emq.core.makers import load_scripts
@@ -113,10 +114,10 @@ SENDS = {
 async def test_a_refused_resend_leaves_the_outcome_uncertain(jobs, monkeypatch, way):
     send_alike, sends = outgoing._send_alike, []
 
-    async def lose_reply_and_then_refuse(queue, alike):
+    async def lose_reply_and_then_refuse(queue, ids, *columns):
         if sends:
-            return [emq.Refused("READONLY", "a replica")] * len(alike.ids), alike.ids
-        sends.append(await send_alike(queue, alike))
+            return [emq.Refused("READONLY", "a replica")] * len(ids), ids
+        sends.append(await send_alike(queue, ids, *columns))
         raise emq.Uncertain("the connection was lost")
 
     monkeypatch.setattr(outgoing, "_send_alike", lose_reply_and_then_refuse)
@@ -155,3 +156,12 @@ async def test_a_flow_is_not_resent_late_if_a_descendant_has_a_single_attempt(jo
         await step.prepare().after(step.prepare().after(charge.prepare())).aenqueue()
 
     assert lose_reply.call_count == attempts
+
+
+@pytest.mark.parametrize("count", [1, 2])
+async def test_a_stored_job_with_a_damaged_id_is_refused_alone_as_in_a_batch(jobs, count):
+    job = (jobs.name, "JOBdamaged", "{}", SendOptions(), ())
+
+    verdicts, _ = await outgoing.send_batch(jobs.conn, outgoing.Batch(*([value] * count for value in job)))
+
+    assert [type(verdict) for verdict in verdicts] == [emq.Refused] * count
