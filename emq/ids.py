@@ -170,10 +170,7 @@ def parse(id: str) -> BrandedId:
     Raises:
         MalformedId: ``id`` is not well formed.
     """
-    gate(id)
-    snowflake = 0
-    for digit in id[3:]:
-        snowflake = snowflake * 62 + _DIGIT_VALUES[digit]
+    snowflake = _decode(gate(id))
     return BrandedId(
         namespace=id[:3],
         snowflake=snowflake,
@@ -181,6 +178,18 @@ def parse(id: str) -> BrandedId:
         node=snowflake >> 12 & MAX_NODE,
         seq=snowflake & MAX_SEQ,
     )
+
+
+def created_ms(id: str) -> int:
+    """Return the ``unix_ms`` of an id that is known to be well formed, without the cost of `parse`."""
+    return (_decode(id) >> 22) + EPOCH_MS
+
+
+def _decode(id: str) -> int:
+    snowflake = 0
+    for digit in id[3:]:
+        snowflake = snowflake * 62 + _DIGIT_VALUES[digit]
+    return snowflake
 
 
 _GROUP_NUMBER_LIMIT = 2**62

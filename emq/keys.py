@@ -37,6 +37,15 @@ QUEUE_KEYS_PATTERN = "emq:{*}:[^j]*"
 so that a heartbeat does not bring a deleted queue back."""
 
 
+def require_queue_name(name: object) -> None:
+    """Raise ``MalformedQueue`` unless a queue can have this name."""
+    if not isinstance(name, str) or not _is_queue_name(name) or name == "emq":
+        raise MalformedQueue(
+            f"{name!r:.60} is not a valid queue name: "
+            f"use 1 to {QUEUE_CHARS} characters from A-Za-z0-9._-, other than 'emq'"
+        )
+
+
 class Keyspace:
     """The key names of one queue. Creating a keyspace does not open a connection.
 
@@ -54,11 +63,7 @@ class Keyspace:
     )  # fmt: skip
 
     def __init__(self, queue: str) -> None:
-        if not isinstance(queue, str) or not _is_queue_name(queue) or queue == "emq":
-            raise MalformedQueue(
-                f"{queue!r:.60} is not a valid queue name: "
-                f"use 1 to {QUEUE_CHARS} characters from A-Za-z0-9._-, other than 'emq'"
-            )
+        require_queue_name(queue)
         self.queue: str = queue
         base = f"emq:{{{queue}}}:"
         self.base: str = base

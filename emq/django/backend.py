@@ -35,6 +35,8 @@ from .task_class import Task
 
 DEFAULT_RESULT_TTL = timedelta(days=1)
 
+_NO_OPTIONS = SendOptions()
+
 
 class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
     """Runs Django tasks on emq. Start its workers with ``manage.py emq_worker``.
@@ -92,22 +94,23 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
         self.validate_task(task)
         check_arguments(task, args, kwargs)
         warn_if_in_script(task)
-        call, run_after = Call.of(task, self.alias, *as_sent(task.module_path, args, kwargs)), task.run_after
+        path, run_after = task.module_path, task.run_after
+        call = Call.of(task, self.alias, *as_sent(path, args, kwargs))
         if run_after is not None and timezone.is_naive(run_after):
             run_after = timezone.make_aware(run_after, timezone.get_default_timezone())
-        payload, attempts = with_trace(call.payload(task.module_path)), options_of(task).attempts
-        options = SendOptions(at_ms=run_after and to_unix_ms(run_after), lane=call.lane)
+        payload, attempts = with_trace(call.payload(path)), options_of(task).attempts
+        options = _NO_OPTIONS
+        if run_after is not None or task.priority:
+            options = SendOptions(at_ms=run_after and to_unix_ms(run_after), lane=call.lane)
         if self.outbox is None:
             queue = _queue(self.active_url, task.queue_name)
-            job_id, _ = queue._enqueue(
-                lambda queue: send_one(queue, payload, options, resends=True, attempts=attempts)
-            )
+            job_id, _ = queue._enqueue(send_one, payload, options, resends=True, attempts=attempts)
         else:
             job_id = mint("JOB")
             self.outbox.insert(
                 Outgoing(task.queue_name, job_id, payload, options), _producer(self.active_url)
             )
-        result = build_result(task, job_id, records.Record(task.module_path, call))
+        result = build_result(task, job_id, records.Record(path, call))
         signals.task_enqueued.send(type(self), task_result=result)
         return result
 

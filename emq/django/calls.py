@@ -17,7 +17,7 @@ from ..app.codec import dumps
 from ..app.orm_rows import row_advice
 from ..errors import MalformedArgument, MalformedQueue
 from ..ids import is_valid
-from ..keys import Keyspace
+from ..keys import require_queue_name
 from ..queue.priorities import DJANGO_RANKS, priority_lane
 from .framework import base, normalize_json
 
@@ -34,12 +34,26 @@ def to_json(value: object) -> str:
     return _encode(normalize_json(value))
 
 
+def as_stored(value: object) -> Any:
+    """Return a value as it is read back from JSON. Raise ``TypeError`` or ``ValueError`` as `to_json` does."""
+    return value if _is_plain(value) else json.loads(to_json(value))
+
+
+def _is_plain(value: object) -> bool:
+    """Return whether JSON is sure to keep a value as it is. Other text may hold surrogates, which it would join."""
+    if type(value) is str:
+        return value.isascii()
+    return value is None or type(value) is bool or (type(value) is int and value.bit_length() <= 64)
+
+
 def as_sent(
     path: str, args: Sequence[object], kwargs: Mapping[str, object]
 ) -> tuple[list[Any], dict[str, Any]]:
     """Return a task's arguments as it will receive them. Raise ``TypeError`` or ``ValueError`` as `to_json` does."""
+    if all(map(_is_plain, (*args, *kwargs, *kwargs.values()))):
+        return [*args], {**kwargs}
     try:
-        sent_args, sent_kwargs = json.loads(to_json([args, kwargs]))
+        sent_args, sent_kwargs = as_stored([args, kwargs])
     except TypeError as error:
         advice = (
             _model_advice([args, kwargs]) or "pass only JSON values, such as a string for a UUID or a date"
@@ -66,7 +80,7 @@ def _random_text(length: int) -> str:
 
 def check_queue_name(name: str) -> None:
     """Raise ``MalformedQueue`` unless a Django task can use this queue."""
-    Keyspace(name)
+    require_queue_name(name)
     if len(name) > QUEUE_CHARS:
         raise MalformedQueue(f"a queue name must be at most {QUEUE_CHARS} characters, not {name!r}")
 
@@ -94,7 +108,7 @@ class ResultId(NamedTuple):
         return cls(*match.groups())
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Call:
     """Everything that a job needs besides the name of its task.
 
@@ -143,11 +157,9 @@ class Call:
     def enqueued_task(self, declared: Any, queue: str) -> Any:
         """Return the declared task with the settings that it was enqueued with."""
         run_after = None if self.run_after is None else datetime.fromisoformat(self.run_after)
-        settings = {
-            "backend": self.backend,
-            "queue_name": queue,
-            "run_after": run_after,
-            "priority": self.priority,
-        }
-        is_as_declared = all(getattr(declared, name) == value for name, value in settings.items())
-        return declared if is_as_declared else declared.using(**settings)
+        sent = (self.backend, queue, run_after, self.priority)
+        if sent == (declared.backend, declared.queue_name, declared.run_after, declared.priority):
+            return declared
+        return declared.using(
+            backend=self.backend, queue_name=queue, run_after=run_after, priority=self.priority
+        )

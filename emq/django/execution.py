@@ -6,7 +6,6 @@ import asyncio
 import contextlib
 import functools
 import inspect
-import json
 import os
 import socket
 import time
@@ -25,7 +24,7 @@ from ..worker.job import HeldJob
 from ..worker.running.slots import start_with
 from ..worker.settling.fates import Fate, fate_of
 from ..worker.workload import Workload
-from .calls import Call, to_json
+from .calls import Call, as_stored
 from .declarations import check_arguments, options_of
 from .framework import InvalidTask, base, signals, task_backends
 from .progress import ProgressReporter
@@ -168,7 +167,7 @@ class Execution:
     def _succeed(self, value: object) -> None:
         record = self._record
         try:
-            record.return_value = json.loads(to_json(value))
+            record.return_value = as_stored(value)
         except (TypeError, ValueError, RecursionError) as error:  # the work is done, so do not retry it
             raise _InvalidReturnValue(
                 f"the return value must be JSON serializable: {described(error)}"

@@ -99,8 +99,8 @@ class Record:
     @property
     def errors(self) -> list[Error]:
         """The errors of all attempts, oldest first."""
-        errors = [*(attempt.error for attempt in self.attempts), self.queue_error]
-        return [error for error in errors if error is not None]
+        errors = [attempt.error for attempt in self.attempts if attempt.error is not None]
+        return errors if self.queue_error is None else [*errors, self.queue_error]
 
     def add_attempt(self, attempt: Attempt) -> None:
         """Record that an attempt has started."""

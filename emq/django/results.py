@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import json
 from dataclasses import asdict
-from datetime import UTC, datetime
+from datetime import UTC, datetime, tzinfo
 from typing import TYPE_CHECKING, Any
 
 from django.conf import settings
 from django.utils import timezone
 
 from ..app.celery_hints import getattr_with
-from ..ids import parse
+from ..ids import created_ms
 from .calls import ResultId
 from .celery_hints import RESULT_ATTRIBUTES
 from .framework import base
@@ -57,16 +57,16 @@ class TaskResult(base.TaskResult):  # type: ignore[misc]
 
 def build_result(task: Any, job_id: str, record: Record) -> TaskResult:
     """Return the result of a job. ``task`` is the Django task as it was enqueued."""
-    attempts = record.attempts
-    starts = [_to_datetime(attempt.started_ms) for attempt in attempts]
+    attempts, zone = record.attempts, None if settings.USE_TZ else timezone.get_default_timezone()
+    starts = [_to_datetime(attempt.started_ms, zone) for attempt in attempts]
     result = TaskResult(
         task=task,
         id=str(ResultId(task.queue_name, job_id, record.call.secret)),
         status=base.TaskResultStatus[record.status],
-        enqueued_at=_to_datetime(parse(job_id).unix_ms),
+        enqueued_at=_to_datetime(created_ms(job_id), zone),
         started_at=starts[0] if starts else None,
         last_attempted_at=starts[-1] if starts else None,
-        finished_at=None if record.finished_ms is None else _to_datetime(record.finished_ms),
+        finished_at=None if record.finished_ms is None else _to_datetime(record.finished_ms, zone),
         args=record.call.args,
         kwargs=record.call.kwargs,
         backend=task.backend,
@@ -78,7 +78,7 @@ def build_result(task: Any, job_id: str, record: Record) -> TaskResult:
     return result
 
 
-def _to_datetime(unix_ms: int) -> datetime:
-    """Return a time in the same form as ``timezone.now()``."""
+def _to_datetime(unix_ms: int, naive_in: tzinfo | None) -> datetime:
+    """Return a time in the same form as ``timezone.now()``: in UTC, or naive if the project uses no time zones."""
     moment = datetime.fromtimestamp(unix_ms / 1_000, UTC)
-    return moment if settings.USE_TZ else timezone.make_naive(moment, timezone.get_default_timezone())
+    return moment if naive_in is None else timezone.make_naive(moment, naive_in)

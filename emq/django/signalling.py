@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import logging
 from contextvars import ContextVar
 from typing import Any
@@ -21,12 +22,14 @@ logged_error: ContextVar[BaseException | None] = ContextVar("emq_logged_error", 
 
 _is_after_death: ContextVar[bool] = ContextVar("emq_is_after_death", default=False)
 
+_import_backend = functools.cache(import_string)
+
 
 def send(signal: Any, task: Any, job_id: str, record: Record) -> TaskResult:
     """Send a signal with a job's current result, and return that result. Django logs a receiver's exception."""
     result = build_result(task, job_id, record)
     # `task.get_backend()` would create a backend for each job's context.
-    signal.send_robust(import_string(task_backends.settings[task.backend]["BACKEND"]), task_result=result)
+    signal.send_robust(_import_backend(task_backends.settings[task.backend]["BACKEND"]), task_result=result)
     return result
 
 

@@ -5,6 +5,7 @@ import os
 import sys
 import time
 from datetime import datetime, timedelta
+from http import HTTPStatus
 
 import pytest
 import redis
@@ -17,11 +18,13 @@ from django.core.management import CommandError, call_command
 from django.db import connection
 from django.template import Context, Engine
 from django.utils import timezone
+from django.utils.safestring import SafeString
 from freezegun import freeze_time
 
 import emq
 from emq.app.options import TaskOptions
 from emq.django import EmqBackend, options, report_progress
+from emq.django.calls import as_sent, as_stored, to_json
 from emq.django.handler import project_handler
 from emq.django.schedules import schedules_of
 from emq.errors import Died, MalformedArgument
@@ -261,6 +264,37 @@ def test_a_deferred_task_waits_until_run_after(use_tz, run_tasks, settings):
     result = tasks.add.get_result(result.id)
     assert (result.status, result.task.run_after) == ("SUCCESSFUL", run_after)
     assert result.enqueued_at < run_after
+
+
+@pytest.mark.parametrize(
+    "value",
+    ["a", "é", "\ud83d\ude00", 2**64, 1.5, True, None, b"a", (1, 2), {1: 2}, HTTPStatus.OK, SafeString("a")],
+    ids=ascii,
+)
+def test_arguments_and_return_values_are_what_json_makes_of_them(value):
+    expected = json.loads(to_json(value))
+
+    (positional,), _ = as_sent("task", [value], {})
+    _, keywords = as_sent("task", [], {"a": value})
+
+    for stored in (positional, keywords["a"], as_stored(value)):
+        assert (type(stored), stored) == (type(expected), expected)
+
+
+def test_a_number_that_json_refuses_is_not_stored():
+    for number in (10**5_000, float("inf")):
+        with pytest.raises(ValueError, match=r"digits|JSON"):
+            as_stored(number)
+
+
+@pytest.mark.parametrize("use_tz", [True, False])
+def test_a_result_has_times_in_the_form_of_timezone_now(use_tz, run_tasks, settings):
+    settings.USE_TZ, settings.TIME_ZONE = use_tz, "Asia/Tokyo"
+
+    result = finish(tasks.add.enqueue(1), run_tasks)
+
+    for moment in (result.enqueued_at, result.started_at, result.finished_at):
+        assert abs(moment - timezone.now()) < timedelta(hours=1)
 
 
 def test_unsupported_and_invalid_calls_enqueue_nothing(run_tasks, producer):
