@@ -238,3 +238,12 @@ async def test_a_worker_does_not_renew_the_schedule_that_has_replaced_its_own(sc
     await idle.sync()
 
     assert not idle.worker._declarer.checks
+
+
+@pytest.mark.slow
+async def test_a_heartbeat_reports_a_schedule_whose_declaration_has_expired(scheduled) -> None:
+    idle, jobs = scheduled
+
+    await jobs.conn.command("DEL", emq.Keyspace(jobs.name).declared + "task:report")
+
+    assert not await idle._heartbeat._send(jobs, idle.worker._declarer.checks)
