@@ -11,13 +11,14 @@ import logging
 import math
 import secrets
 import time
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from ..connection.connector import Connector
-from ..connection.resp import ServerError, checked
+from ..connection.resp import ServerError, Word, checked
 from ..keys import SHARED_BASE, Keyspace
 from ..scripts import script
 from .admin import parse_scores
+from .declarations import DECLARATION_TTL_S
 from .repeats import REPEAT_FIELDS, Repeat, read_repeat
 
 GENERATION_KEY = SHARED_BASE + "generation"
@@ -44,6 +45,7 @@ class RepeatCopies:
         self._conn = conn
         self._keys = Keyspace(queue)
         self._copies: dict[bytes, Repeat] = {}
+        self._declarations: dict[bytes, bytes | None] = {}
         self._generation = b""
         self._has_warned = False
         self._due_at = math.inf
@@ -84,15 +86,17 @@ class RepeatCopies:
         current = await self._read()
         if not current and not self._copies:
             return
+        declarations = await self._read_declarations(current) if current else {}
         now_ms = await self._conn.clock(self._keys.base)
         commands = [("SET", GENERATION_KEY, secrets.token_hex(8), "NX"), ("GET", GENERATION_KEY)]
         _, generation = await self._conn.pipeline(commands)
         generation = checked(generation)
         if self._copies and generation != self._generation:
+            await self._restore_declarations()
             await self._restore()
             self._overdue = set()
         else:
-            self._copies = current
+            self._copies, self._declarations = current, declarations
         self._generation = generation
         self._note_due_times(now_ms)
 
@@ -142,6 +146,26 @@ class RepeatCopies:
                 bytes_left -= size
         return fitting_names
 
+    async def _read_declarations(self, names: Collection[bytes]) -> dict[bytes, bytes | None]:
+        """Return the setting of each repeat that a task has declared, or ``None`` if its declaration has expired."""
+        keys = map(self._declaration, names)
+        listed, settings = await self._conn.pipeline([("SMEMBERS", self._keys.declarations), ("MGET", *keys)])
+        # The account of a worker without tasks may lack these commands. It must still copy and restore the repeats.
+        if isinstance(listed, ServerError) or isinstance(settings, ServerError):
+            return {}
+        by_name = dict(zip(names, settings, strict=True))
+        return {name: by_name[name] for name in listed if name in by_name}
+
+    async def _restore_declarations(self) -> None:
+        """Declare the tasks' repeats again. Otherwise, one whose last worker has stopped would never be withdrawn."""
+        commands: list[tuple[Word, ...]] = [
+            ("SET", self._declaration(name), setting, "NX", "EX", DECLARATION_TTL_S)
+            for name, setting in self._declarations.items()
+            if setting is not None
+        ]
+        if self._declarations:
+            await self._conn.pipeline([*commands, ("SADD", self._keys.declarations, *self._declarations)])
+
     async def _restore(self) -> None:
         """Register each copied repeat on the server again.
 
@@ -160,6 +184,9 @@ class RepeatCopies:
                 self._keys.queue,
                 extra={"event_key": "emq.repeats.restored"},
             )
+
+    def _declaration(self, name: bytes) -> bytes:
+        return self._keys.declared.encode() + name
 
     def _record(self, name: bytes) -> bytes:
         return self._keys.record("").encode() + name

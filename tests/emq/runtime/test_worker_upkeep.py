@@ -11,6 +11,7 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from emq.queue import repeat_copies
+from emq.queue.declarations import Declarations, Schedule
 from emq.queue.lane_sweep import LaneSweep
 from emq.queue.repeat_copies import RepeatCopies
 from tests.emq.lanes.consistency import fill, find_inconsistencies
@@ -138,3 +139,51 @@ async def _copies_are_limited_in_size(
 
     assert [repeat.name for repeat in await jobs.repeats.browse()] == ["small"]
     assert len(records(caplog, "emq.repeats.not_copied")) == 1
+
+
+@pytest.mark.parametrize("own_real_server", [Kind.VALKEY], indirect=True, ids=str)
+async def test_a_restored_schedule_is_withdrawn_once_no_worker_declares_it(own_real_server) -> None:
+    async with emq.connect(own_real_server.url) as conn:
+        jobs, declared = conn.queue("default"), Keyspace("default").declared
+        kept, *others = (Schedule(name, "", None, every_ms=10**9) for name in ("kept", "removed", "expired"))
+        owner, copies = Declarations(jobs, [kept]), RepeatCopies(conn, jobs.name)
+
+        async def names_after_sync() -> set[str]:
+            await Declarations(jobs, []).sync()
+            return {repeat.name for repeat in await jobs.repeats.browse()}
+
+        await owner.sync()
+        await Declarations(jobs, others).sync()
+        await jobs.repeats.every("undeclared", HOUR, "")
+        await conn.command("DEL", declared + "expired")
+        await copies.sync()
+        await conn.command("FLUSHALL")
+        await copies.sync()
+
+        assert await names_after_sync() == {"kept", "removed", "undeclared"}
+        assert await conn.command("TTL", declared + "removed") > 0
+        await conn.command("DEL", declared + "removed")
+        assert await names_after_sync() == {"kept", "undeclared"}
+        await owner.sync()
+        assert owner.checks(renews_schedules=True), "the owner must recognize its restored declaration"
+
+        await conn.command("FLUSHALL")
+        await conn.command("SET", declared + "kept", "newer")
+        await copies.sync()
+        assert await conn.command("GET", declared + "kept") == b"newer"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("own_real_server", [Kind.VALKEY], indirect=True, ids=str)
+@pytest.mark.parametrize("command", ["smembers", "mget", "sadd"])
+async def test_an_account_that_cannot_copy_declarations_still_restores_repeats(own_real_server, command):
+    async with emq.connect(own_real_server.url) as conn:
+        jobs, copies = conn.queue("default"), RepeatCopies(conn, "default")
+        await Declarations(jobs, [Schedule("report", "", None, every_ms=10**9)]).sync()
+        await conn.command("ACL", "SETUSER", "default", f"-{command}")
+
+        await copies.sync()
+        await conn.command("FLUSHALL")
+        await copies.sync()
+
+        assert [repeat.name for repeat in await jobs.repeats.browse()] == ["report"]
