@@ -7,26 +7,18 @@ at once.
 A slow call must not delay the others. Before a thread starts a call, it therefore wakes another thread if any calls are
 waiting or any results have not been collected. That second thread runs the waiting calls, and wakes the loop to collect
 the results.
-
-The loop steps aside until the calls have started. If it ran meanwhile, it and the threads would pass the interpreter
-lock back and forth at every read and write, which also takes longer than a short task. It never waits for a call's end.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-import threading
 from collections import deque
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextvars import Context
 from typing import Any, TypeAlias
 
 from ...support.background import call_on
-
-MAX_PAUSE_S = 0.001
-"""The longest time for which the loop waits for calls to start."""
 
 _Work: TypeAlias = tuple[asyncio.Future[Any], Callable[[], object], Callable[[], object]]
 """A unit of work: the future that receives the result, the function to call, and the callback to run when it ends."""
@@ -46,7 +38,6 @@ class JobThreads:
         self._finished: deque[tuple[_Work, object, BaseException | None]] = deque()
         self._is_thread_coming = False
         self._is_loop_coming = False
-        self._all_started = threading.Event()
         self._loop: asyncio.AbstractEventLoop
 
     def submit(
@@ -65,11 +56,6 @@ class JobThreads:
             self._extra.submit(self._run, work).add_done_callback(lambda _: self._wake_loop())
         else:
             self._waiting.append(work)
-            if not self._is_loop_coming:
-                # By the loop's next iteration, other jobs have submitted their calls too. Their results must not be
-                # collected in this job's context.
-                self._is_loop_coming = True
-                self._loop.call_soon(self._collect, context=Context())
             self._wake_thread()
         return future
 
@@ -98,8 +84,6 @@ class JobThreads:
     def _run_waiting(self) -> None:
         for work in self._take_waiting():
             self._wake_thread()
-            if not self._waiting:
-                self._all_started.set()
             self._run(work)
         self._wake_loop()
 
@@ -116,9 +100,6 @@ class JobThreads:
             call_on(self._loop, self._collect)
 
     def _collect(self) -> None:
-        self._all_started.clear()
-        if self._waiting:
-            self._all_started.wait(MAX_PAUSE_S)
         self._is_loop_coming = False
         while self._finished:
             (future, _, on_end), value, error = self._finished.popleft()

@@ -6,14 +6,11 @@ import asyncio
 import random
 import threading
 from collections.abc import Iterator
-from contextvars import ContextVar
 from functools import partial
 
 import pytest
 
-from emq.worker.running import threads as job_threads
 from emq.worker.running.threads import JobThreads
-from tests.support.waiting import eventually
 
 SIZE = 8
 
@@ -69,45 +66,8 @@ async def test_calls_start_while_the_loop_is_blocked(threads: JobThreads) -> Non
     assert sorted([barrier.wait(), *await asyncio.gather(*calls)]) == list(range(SIZE + 1))
 
 
-async def test_the_loop_waits_for_a_call_to_start_but_not_to_end(
-    threads: JobThreads, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(job_threads, "MAX_PAUSE_S", 20)
-    for _ in range(50):
-        go = threading.Event()
-        call = threads.submit(partial(go.wait, 10), lambda: None, is_extra=False)
-
-        await asyncio.sleep(0)
-
-        assert not threads._waiting
-        go.set()
-        assert await call
-
-
-async def test_the_loop_runs_on_if_a_call_cannot_start(threads: JobThreads) -> None:
-    go = threading.Event()
-    calls = [threads.submit(partial(go.wait, 10), lambda: None, is_extra=False) for _ in range(SIZE + 1)]
-
-    await asyncio.sleep(0)
-
-    go.set()
-    assert all(await asyncio.gather(*calls))
-
-
 async def test_a_call_fails_if_no_thread_can_be_started(threads: JobThreads) -> None:
     threads.close()
 
     with pytest.raises(RuntimeError):
         await asyncio.wait_for(threads.submit(lambda: None, lambda: None, is_extra=False), 10)
-
-
-async def test_results_are_not_collected_in_the_context_of_a_job(threads: JobThreads) -> None:
-    tenant, seen = ContextVar("tenant", default=None), []
-    await threads.submit(lambda: None, lambda: None, is_extra=False)
-    tenant.set("first")
-
-    call = threads.submit(lambda: None, lambda: seen.append(tenant.get()), is_extra=False)
-    eventually(lambda: threads._finished)
-    await call
-
-    assert seen == [None]
