@@ -16,21 +16,23 @@ pytestmark = pytest.mark.slow
 README = readme.read_front_pages(ROOT)
 RESULTS = records.load(ROOT / "bench/results")
 APP, DJANGO, OUTBOX = "emq.App", "emq's Django backend", "emq's outbox"
+DJANGO_PEERS, POSTGRES_PEERS = ["django-tasks-db", "django-tasks-rq"], ["PgQueuer", "procrastinate", "Oban"]
 
 # The README's words, the section and measures that they rest on, and whose results must be above whose.
 COMPARISONS = [
     ("faster than dramatiq, huey and Celery", "distant", "drain busy", [APP], ["dramatiq", "huey", "Celery"]),
     ("at pickups", "distant", "pickup_ms", [APP], ["huey"]),
-    ("in less memory", "everyday", "mib", [APP], ["mayu", "huey"]),
-    ("start a new job sooner", "everyday", "pickup_ms", [APP], ["mayu", "huey"]),
-    ("but uses more memory", "everyday", "mib", [DJANGO], ["django-tasks-db"]),
-    ("is faster than django-tasks-db", "everyday", "enqueue drain", [DJANGO], ["django-tasks-db"]),
-    ("slower than dramatiq", "distant", "drain busy", ["dramatiq"], [DJANGO]),
-    ("slower than huey at tasks that wait", "distant", "busy", ["huey"], [DJANGO]),
-    ("mayu runs single tasks faster", "everyday", "drain", ["mayu"], [APP]),
-    ("start committed jobs sooner", "transactions", "pickup_ms", [OUTBOX], ["PgQueuer", "procrastinate", "Oban"]),
-    ("PgQueuer and Oban also commit faster", "transactions", "enqueue", ["PgQueuer", "Oban"], [OUTBOX]),
-    ("PgQueuer clears a backlog faster", "transactions", "drain", ["PgQueuer"], [OUTBOX]),
+    ("enqueues | mayu, huey |", "everyday", "enqueue", ["mayu", "huey"], [APP]),
+    ("memory | mayu, huey, Celery |", "everyday", "mib", [APP], ["mayu", "huey", "Celery"]),
+    ("pickup | mayu, huey |", "everyday", "pickup_ms", [APP], ["mayu", "huey"]),
+    ("memory | django-tasks-db, django-tasks-rq |", "everyday", "mib", [DJANGO], DJANGO_PEERS),
+    ("is faster than django-tasks-db and django-tasks-rq", "everyday", "enqueue drain", [DJANGO], DJANGO_PEERS),
+    ("hosted server | dramatiq", "distant", "drain busy", ["dramatiq"], [DJANGO]),
+    ("huey at tasks that wait", "distant", "busy", ["huey"], [DJANGO]),
+    ("tasks on loopback | mayu |", "everyday", "drain", ["mayu"], [APP]),
+    ("job | PgQueuer, procrastinate, Oban |", "transactions", "pickup_ms", [OUTBOX], POSTGRES_PEERS),
+    ("transaction | PgQueuer, Oban |", "transactions", "enqueue", ["PgQueuer", "Oban"], [OUTBOX]),
+    ("backlog of committed jobs | PgQueuer |", "transactions", "drain", ["PgQueuer"], [OUTBOX]),
 ]  # fmt: skip
 
 
