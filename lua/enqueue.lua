@@ -30,7 +30,8 @@ local function enqueue(id, payload, row, is_unknown)
   return admit(base, row, pending, id, payload) and 1 or 0
 end
 
--- Most calls carry one job. Return before defining a batch's functions, which Lua would create anew for each call.
+-- Most calls enqueue a single job. Lua creates a script's functions on every run, so returning here saves the time of
+-- creating the functions below, which only batches need.
 if #ARGV == 2 then
   local id = ARGV[1]
   local ok, verdict = pcall(enqueue, id, ARGV[2], base .. 'job:' .. id)
