@@ -11,7 +11,8 @@ from .urls import Endpoint, Kind
 
 DOWN_ADVICE = "Check that it is running and that the address is correct"
 SENTINEL_ADVICE = (
-    "Check that name, the sentinels' addresses, whether they use TLS, and the option sentinel_password"
+    "Check that name, the sentinels' addresses, whether they use TLS, the option sentinel_password, "
+    "and that their account may run SENTINEL MASTERS"
 )
 
 _SCRIPT_LIMITS = {

@@ -67,7 +67,7 @@ async def test_sentinel_that_refuses_the_client_raises_unreachable() -> None:
 
     async with scripted_server(refuse) as address:
         # redis-py 8.2 tries the next sentinel; earlier versions raise the refusal.
-        with pytest.raises(Unreachable, match=r"NOPERM|no sentinel"):
+        with pytest.raises(Unreachable, match=r"NOPERM|may run SENTINEL MASTERS"):
             await emq.connect(f"redis+sentinel://{address}/main")
 
 
