@@ -246,7 +246,9 @@ class Settings(BaseSettings):
             proxy_variables = standard_variables(file)
         except EnvFileError as error:
             raise BadSettings(str(error)) from None
-        values = {name.lower(): source.value for name, source in sources.items() if source.value}
+        values: dict[str, Any] = {
+            name.lower(): source.value for name, source in sources.items() if source.value
+        }
         try:
             super().__init__(**(values | overrides))
         except ValidationError as error:

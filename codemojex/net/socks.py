@@ -15,7 +15,7 @@ class SocksConnector(aiohttp_socks.ProxyConnector):
     """Connects through the proxy, which also resolves host names, and raises aiohttp's own connection errors."""
 
     def __init__(self, proxy: Proxy, **options: Any) -> None:
-        credentials = {"username": proxy.username, "password": proxy.password}
+        credentials: dict[str, Any] = {"username": proxy.username, "password": proxy.password}
         super().__init__(proxy.host, proxy.port, rdns=True, **(credentials | options))
 
     async def connect(self, req: aiohttp.ClientRequest, *args: Any, **kwargs: Any) -> Connection:

@@ -316,7 +316,7 @@ def _run_command(python: str, settings: Settings, *words: str) -> None:
         CommandError: the command failed.
     """
     command = [python, "-m", "codemojex.cli.main", *words]
-    process_options = _process_options(python, settings) | {"cwd": settings.home}
+    process_options: dict[str, Any] = _process_options(python, settings) | {"cwd": settings.home}
     try:
         result = subprocess.run(command, **process_options, capture_output=True, text=True)
     except OSError as error:

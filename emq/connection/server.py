@@ -300,7 +300,7 @@ class SentinelServer(Server):
         # ask for RESP3, even if the URL has protocol=2.
         fixed = {"ssl": endpoint.tls, "protocol": 2, "retry": Retry(NoBackoff(), 0)}
         options = {**timeouts, **endpoint.sentinel, **fixed}
-        self._sentinels = Sentinel(list(endpoint.hosts), sentinel_kwargs=options)  # type: ignore[no-untyped-call]
+        self._sentinels = Sentinel(list(endpoint.hosts), sentinel_kwargs=options)
         pool = SentinelConnectionPool(  # type: ignore[no-untyped-call]
             endpoint.service, self._sentinels, ssl=endpoint.tls, **_settings(endpoint)
         )

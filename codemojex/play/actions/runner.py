@@ -121,7 +121,8 @@ class Runner:
             result = await self._pipelined_writes.run(actor.id, Call(actor, action.touches, work))
         else:
             result = await self._writes.run(actor.id, work)
-        return _raise_if_refused(result)
+        accepted: R = _raise_if_refused(result)
+        return accepted
 
     async def submit(self, guess: AppGuess) -> Receipt:
         """Admit a guess from the Mini App, and return its receipt once it is on disk.

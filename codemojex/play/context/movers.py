@@ -48,7 +48,8 @@ class Movers:
         tx = session.tx
         lock_players = partial(players.lock_all, tx, {ctx.actor.id for ctx, _ in moves})
         read_games = partial(games.with_rooms, tx, {game_id for _, game_id in moves})
-        stored, (games_by_id, rooms) = run_both(tx, lock_players, read_games)
+        stored, games_and_rooms = run_both(tx, lock_players, read_games)
+        games_by_id, rooms = games_and_rooms
         friend_ids = {ctx.actor.id for ctx, id in moves if id in rooms and rooms[id].kind is RoomKind.LINK}
         joined_room_ids = members.joined_room_ids(tx, friend_ids)
         people: dict[int, Person] = {}

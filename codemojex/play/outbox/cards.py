@@ -323,7 +323,7 @@ def _write_notices(
     An existing pending notice is locked until this transaction ends, so that the notifier that sends it sees this
     transaction's changes.
     """
-    rows = [
+    rows: list[dict[str, Any]] = [
         _notice_row(card, mint("JOB"), now, data or {}) | {"priority": priority.value} for card in targets
     ]
     if not rows:
@@ -552,7 +552,8 @@ _SELECT_SENT_NOTICE = select(notices.c.id).where(_NOTICE_IS_FOR_CARD, notices.c.
 
 def last_moved_at(tx: Connection, card_id: int) -> datetime | None:
     """Return when a card was last asked to appear as a new message. Return None if it has never been."""
-    return tx.scalar(_SELECT_LAST_MOVE, {"card": card_id})
+    moved_at: datetime | None = tx.scalar(_SELECT_LAST_MOVE, {"card": card_id})
+    return moved_at
 
 
 _SELECT_LAST_MOVE = select(

@@ -358,7 +358,8 @@ def withdraw(tx: Connection, id: str) -> None:
 
 def message_id_of(tx: Connection, id: str) -> int | None:
     """Return the id of the message that delivered a notice; None if there is none, or its id is unknown."""
-    return tx.scalar(select(notices.c.message_id).where(notices.c.id == id))
+    message_id: int | None = tx.scalar(select(notices.c.message_id).where(notices.c.id == id))
+    return message_id
 
 
 def drop_chat(

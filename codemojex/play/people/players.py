@@ -84,7 +84,7 @@ def upsert_player(tx: Connection, person: Person, now: datetime, *, private: boo
 
 def update_player(tx: Connection, person: Person, now: datetime, *, private: bool) -> Player | None:
     """Update a stored player as `upsert_player` does. Return None, and store nothing, for an unknown person."""
-    profile = profile_of(person) | {"seen_at": now}
+    profile: dict[str, Any] = profile_of(person) | {"seen_at": now}
     reachability = {"unreachable_at": None} if private else {}
     row = tx.execute(_UPDATE_PLAYER, {"player": person.id, **profile, **reachability}).one_or_none()
     return None if row is None else Player(id=person.id, **row._mapping, **profile)

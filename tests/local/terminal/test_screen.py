@@ -236,8 +236,8 @@ async def test_the_screen_uses_the_players_language(echo: EchoBot, you: Person) 
         await terminal.wait_for("Игра в терминале")
         terminal.press("\x03\x03")
         await terminal.wait_for("Пока!")
-        for english in ("Enter sends", "Type", "Playing in the terminal", "Bye"):
-            assert english not in terminal.text
+        for phrase in ("Enter sends", "Type", "Playing in the terminal", "Bye"):
+            assert phrase not in terminal.text
 
 
 async def test_a_returning_player_sees_the_game_in_progress(echo: EchoBot, you: Person) -> None:
