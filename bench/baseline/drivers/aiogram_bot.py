@@ -1,16 +1,20 @@
 """The bot that someone would write instead of codemojex: games in memory, a toast per tap and a message per guess."""
 
+import asyncio
+import gc
 import os
 import random
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from itertools import count
 
+import orjson
 import uvloop
-from aiogram import Bot, Dispatcher, F
+from aiogram import Bot, Dispatcher
 from aiogram.client.session.aiohttp import AiohttpSession
 from aiogram.client.telegram import TelegramAPIServer
 from aiogram.filters import Command
-from aiogram.types import CallbackQuery, InlineKeyboardButton, InlineKeyboardMarkup, Message
+from aiogram.types import CallbackQuery, InlineKeyboardButton, InlineKeyboardMarkup, Message, Update
 
 # The benchmark passes the rules of the level that its players choose.
 SYMBOLS = os.environ["SYMBOLS"].split()
@@ -31,7 +35,7 @@ class Game:
         return f"{''.join(symbols)} 🟢{exact} 🔶{len(set(symbols) & set(self.secret)) - exact}"
 
 
-dispatcher = Dispatcher()
+dispatcher = Dispatcher(disable_fsm=True)
 games: dict[int, Game] = {}
 game_ids = count(1)
 
@@ -45,6 +49,13 @@ def make_keyboard(game_id: int, version: int = 0) -> InlineKeyboardMarkup:
     return InlineKeyboardMarkup(inline_keyboard=[*rows, [button("⌫", "back"), button("✅", "submit")]])
 
 
+@dispatcher.update.outer_middleware()
+async def poll_first(handler: Callable[..., Awaitable[object]], update: Update, data: object) -> object:
+    """Let the next getUpdates leave before the handlers run. Otherwise its round trip starts only after all of them."""
+    await asyncio.sleep(0.001)
+    return await handler(update, data)
+
+
 @dispatcher.message(Command("new", "daily"))
 async def new_game(message: Message) -> None:
     game_id = next(game_ids)
@@ -52,7 +63,7 @@ async def new_game(message: Message) -> None:
     await message.answer("Crack the code!", reply_markup=game.keyboard)
 
 
-@dispatcher.message(F.text)
+@dispatcher.message()  # aiogram would run a filter such as F.text in a thread
 async def guess(message: Message) -> None:
     game = games[message.chat.id]
     symbols = sorted((symbol for symbol in SYMBOLS if symbol in message.text), key=message.text.index)
@@ -78,7 +89,10 @@ async def tap(query: CallbackQuery) -> None:
 
 
 async def main() -> None:
-    session = AiohttpSession(api=TelegramAPIServer.from_base(os.environ["TELEGRAM_API_URL"]))
+    gc.freeze()  # as codemojex does
+    gc.set_threshold(20_000, 20, 20)
+    api = TelegramAPIServer.from_base(os.environ["TELEGRAM_API_URL"])
+    session = AiohttpSession(api=api, limit=0, json_loads=orjson.loads)  # the default is 100 connections
     await dispatcher.start_polling(Bot(os.environ["TELEGRAM_TOKEN"], session))
 
 
