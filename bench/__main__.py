@@ -162,8 +162,8 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
     plan = game.SMOKE if options.smoke else game.Plan()
     baseline_plan = measuring.SMOKE if options.smoke else measuring.Plan()
     distant_plan = distant.SMOKE if options.smoke else distant.Plan()
-    # These three are smaller than their defaults, to keep the whole page short.
-    comparison = comparing.ComparisonOptions(rounds=3)
+    comparison = comparing.ComparisonOptions()
+    # These two are smaller than their defaults, to keep the whole page short.
     transactions_plan = transactions.Plan(transactions=1_500)
     idle_plan = idle.Plan() if options.sections == ["idle"] else idle.Plan(seconds=120)
     if options.smoke:

@@ -1,4 +1,4 @@
-"""Measure emq's tasks beside the fastest peers and an earlier commit, and write bench/results/tasks.md."""
+"""Measure emq's tasks beside the fastest peers and an earlier commit, and print the results."""
 
 from __future__ import annotations
 
@@ -17,24 +17,22 @@ from bench.peers.driver import DriverError
 from bench.peers.installing import install, interpreter
 from bench.peers.measuring import JOBS, WARM_UP_JOBS, start_lineup
 from bench.peers.roster import EMQ, PEERS
-from bench.records import ROOT, Raw
+from bench.records import Raw
 from bench.rig import server_name, tcp_server
 from codemojex.concurrency import runtime
 from tests.support.servers import Kind
-
-REPORT = ROOT / "bench/results/tasks.md"
 
 _BULK_PEERS = [peer for peer in PEERS if peer.name in page.BULK_PEERS]
 _HOSTED_PEERS = [peer for peer in distant.PEERS if peer.name in page.HOSTED_PEERS]
 
 
 def main() -> int:
-    """Measure, print the report, and write it if the run is complete. Return 1 if a contender is missing."""
+    """Measure, and print the report. Return 1 if a contender is missing."""
     parser = argparse.ArgumentParser("python -m bench.tasks", description=__doc__)
     parser.add_argument("release", metavar="COMMIT", help="the commit to compare with, 0.5.0 or later")
     parser.add_argument("--rounds", type=int, default=5, help="runs of each contender; twice as many in bulk")
-    parser.add_argument("--only", choices=("bulk", "hosted"), help="measure one part, and only print it")
-    parser.add_argument("--smoke", action="store_true", help="run briefly, and only print the results")
+    parser.add_argument("--only", choices=("bulk", "hosted"), help="measure one part")
+    parser.add_argument("--smoke", action="store_true", help="run briefly")
     options = parser.parse_args()
     if options.rounds < 1:
         parser.error(f"--rounds must be at least 1, not {options.rounds}")
@@ -47,12 +45,8 @@ def main() -> int:
             parts["bulk"] = runtime.run(lambda: _bulk(source, jobs, 2 * plan.rounds))
         if options.only != "bulk":
             parts["hosted"] = runtime.run(lambda: _hosted(source, plan))
-    print(text := page.render(parts, options.release, f"commit {commit} on {records.machine()}"))
-    is_incomplete = any(part["absent"] for part in parts.values())
-    if not (is_incomplete or options.only or options.smoke):
-        REPORT.write_text(text, "utf-8")
-        print(f"Wrote {REPORT}.")
-    return int(is_incomplete)
+    print(page.render(parts, options.release, f"commit {commit} on {records.machine()}"))
+    return int(any(part["absent"] for part in parts.values()))
 
 
 async def _bulk(source: Path, jobs: int, rounds: int) -> Raw:

@@ -1,4 +1,4 @@
-"""Measure both bots in turn: idle, with a few players, and at their peak. Each run starts the bot again."""
+"""Measure both bots in alternating rounds: idle, with a few players, and at their peak. Each run starts a new bot."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import contextlib
 import sys
 from collections.abc import AsyncIterator
 from dataclasses import asdict, dataclass
+from functools import partial
 
 from bench.baseline.bots import AIOGRAM, Contender, contenders, running
 from bench.baseline.usage import Usage
@@ -14,6 +15,7 @@ from bench.crowd.bounded import Silent
 from bench.game import LATENCY_MS, RunFailed
 from bench.peers.installing import version
 from bench.records import Raw
+from bench.rounds import Rounds
 from codemojex.concurrency.runtime import reduced_gc
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.swarm.chat_run import ChatRun
@@ -34,9 +36,10 @@ class Plan:
         peak_rate: the offered rate, which must be above what either bot can answer.
     """
 
+    rounds: int = 5
     settle_s: int = 3
-    idle_s: int = 10
-    quiet_s: int = 20
+    idle_s: int = 5
+    quiet_s: int = 10
     quiet_rate: int = 5
     quiet_players: int = 30
     peak_s: int = 12
@@ -44,11 +47,11 @@ class Plan:
     peak_players: int = 1_500
 
 
-SMOKE = Plan(settle_s=0, idle_s=1, quiet_s=4, peak_s=4, peak_rate=30, peak_players=200)
+SMOKE = Plan(rounds=1, settle_s=0, idle_s=1, quiet_s=4, peak_s=4, peak_rate=30, peak_players=200)
 
 
 async def compare(plan: Plan) -> Raw:
-    """Run every measurement, and return the results by contender.
+    """Run every measurement, and return the runs by contender.
 
     Raises:
         RunFailed, NotInstalled: a bot could not be run, lost a guess, or failed its audit.
@@ -56,12 +59,13 @@ async def compare(plan: Plan) -> Raw:
     if sys.platform != "linux":
         raise RunFailed("this section reads /proc, so it needs Linux")
     ours, _ = bots = await asyncio.to_thread(contenders)
+    quiet, peak = (Rounds({bot.name: partial(run, bot, plan) for bot in bots}) for run in (_quiet, _peak))
     return {
         "plan": asdict(plan),
         "aiogram": version(AIOGRAM),
         "latency_ms": LATENCY_MS,
-        "quiet": {bot.name: await _quiet(bot, plan) for bot in bots},
-        "polling": {bot.name: await _peak(bot, plan) for bot in bots},
+        "quiet": (await quiet.run(plan.rounds))["runs"],
+        "polling": (await peak.run(plan.rounds))["runs"],
         "webhook": {ours.name: await _peak(ours, plan, webhook=True)},
     }
 

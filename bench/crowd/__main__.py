@@ -1,4 +1,4 @@
-"""Measure a crowd on this version and on an earlier commit, and write bench/results/crowd.md."""
+"""Measure a crowd on this version and on an earlier commit, and print the results."""
 
 from __future__ import annotations
 
@@ -16,19 +16,19 @@ from bench.crowd.subjects import CURRENT, DATABASES
 from bench.page import crowd as page
 from bench.records import ROOT, Raw, Record, git
 
-REPORT = ROOT / "bench/results/crowd.md"
 RUN_FOLDER = ROOT / "build/bench-crowd"
 
 _DEFAULT_DATABASES = ("sqlite", "far")
 
 
 def main() -> int:
-    """Measure, print the results, and write the page once it is complete. Return 1 if a check failed."""
+    """Measure, and print the results. Return 1 if a check failed."""
     options = _options()
     plan = measuring.SMOKE if options.smoke else Plan()
     plan = dataclasses.replace(
         plan,
         rounds=options.rounds or plan.rounds,
+        compared_rounds=options.rounds or plan.compared_rounds,
         rush_s=options.seconds or plan.rush_s,
         chat_s=options.seconds or plan.chat_s,
         search_runs=options.search_runs or plan.search_runs,
@@ -54,7 +54,7 @@ def _measure_and_report(
 ) -> Raw:
     """Replace the chosen runs among those that are saved for this commit, and render all of them."""
     commit, machine = records.commit(), records.machine()
-    # Each commit has its own file, so that a page never mixes the runs of two.
+    # Each commit has its own file, so that a report never mixes the runs of two.
     name = f"{commit.replace(' ', '-')}{'-smoke' * options.smoke}"
     RUN_FOLDER.mkdir(parents=True, exist_ok=True)
     saved = RUN_FOLDER / f"{name}.json"
@@ -71,30 +71,15 @@ def _measure_and_report(
         Record(commit, machine, options.smoke, 0, results).save(RUN_FOLDER, name)
 
     measuring.measure(plan, results, options.only, versions, databases, save)
-    text = page.report(results, options.commit, f"commit {commit} on {machine}")
-    print(f"\n{text}\nThe raw results are in {saved}.")
-    everything = [options.commit, CURRENT, AIOGRAM], [DATABASES[key] for key in _DEFAULT_DATABASES]
-    least = Plan(search_runs=min(plan.search_runs, Plan().search_runs))
-    is_complete = options.commit and not any(
-        measuring.next_run(least, results, part, subject)
-        for part in DEFAULT_PARTS
-        for subject in measuring.subjects(part, *everything)
-    )
-    if is_complete and not options.smoke:
-        REPORT.write_text(text, "utf-8")
-        print(f"Wrote {REPORT}.")
+    print(f"\nMeasured at commit {commit} on {machine}.\n\n{page.section(results)}")
+    print(f"\nThe raw results are in {saved}.")
     return results
 
 
 def _options() -> argparse.Namespace:
     parser = argparse.ArgumentParser("python -m bench.crowd", description=__doc__)
     add = parser.add_argument
-    add(
-        "commit",
-        metavar="COMMIT",
-        nargs="?",
-        help="the commit to compare with; without it, no page is written",
-    )
+    add("commit", metavar="COMMIT", nargs="?", help="the commit to compare with")
     add(
         "--only",
         nargs="+",
@@ -107,16 +92,16 @@ def _options() -> argparse.Namespace:
     add(
         "--database", nargs="+", choices=DATABASES, default=_DEFAULT_DATABASES, help="postgres is on loopback"
     )
-    add("--rate", type=float, help="with --only chat or app: follow one rush to its end, and only print it")
+    add("--rate", type=float, help="with --only chat or app: follow one rush to its end")
     add(
         "--seconds",
         type=float,
         help=f"how long people arrive; {Plan().chat_s:g} in chat, else {Plan().rush_s:g}",
     )
-    add("--rounds", type=int, help="runs of each part but the searches; the page shows their median")
+    add("--rounds", type=int, help="runs of each part but the searches; the report shows their median")
     add("--search-runs", type=int, help=f"rushes in each search; {Plan().search_runs} by default")
     add("--resume", action="store_true", help="keep this commit's saved runs, and add those that are missing")
-    add("--smoke", action="store_true", help="run briefly, and only print the results")
+    add("--smoke", action="store_true", help="run briefly")
     options = parser.parse_args()
     for name in ("rate", "seconds", "rounds", "search_runs"):
         if (value := getattr(options, name)) is not None and not value > 0:

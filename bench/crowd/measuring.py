@@ -27,6 +27,9 @@ OVERLOAD_FACTOR = 2.5
 SEARCH_BEFORE = {"long": "chat", "overload": "app"}
 """The parts whose rate follows from that of a search."""
 
+COMPARED_PARTS = ("capacity", "typed")
+"""The parts whose rates of guesses are divided by another bot's."""
+
 _AIOGRAM_PARTS = ("capacity", "quiet-taps")
 _SQLITE_PARTS = ("quiet", "quiet-taps")
 
@@ -37,7 +40,7 @@ class Plan:
 
     Attributes:
         steady: the parts whose players already have their boards.
-        rounds: the runs of each of those parts, and of the overload.
+        rounds: the runs of each of those parts, and of the overload. `COMPARED_PARTS` have ``compared_rounds``.
         rush_s: how long people arrive. In the mixed rush in chat, ``chat_s`` is longer than a visit, so that the first
             people are leaving. The rush at half of the rate that held there lasts ``long_s``.
         first_rates: the arrival rate at which each search starts on SQLite. On PostgreSQL, it starts a third lower.
@@ -55,6 +58,7 @@ class Plan:
         }
     )
     rounds: int = 1
+    compared_rounds: int = 3
     rush_s: float = 20
     chat_s: float = 60
     long_s: float = 300
@@ -74,6 +78,7 @@ SMOKE = Plan(
         "quiet": Steady(10, 2, PRIVATE, rate=5, grace_s=5),
         "quiet-taps": Steady(5, 8, DAILY, grace_s=5),
     },
+    compared_rounds=1,
     rush_s=2,
     chat_s=2,
     long_s=2,
@@ -110,7 +115,7 @@ def next_run(plan: Plan, results: Raw, part: str, subject: Subject) -> Rush | St
         rate = search.next_rate(runs, first_rate, plan.search_runs, plan.extra_search_runs)
         seconds, ways = plan.chat_s if part == "chat" else plan.rush_s, (part,) if part in MIX else MIX
         return None if rate is None else Rush(part == "app", rate, seconds, Until.DECIDED, plan.think_s, ways)
-    if len(runs) >= plan.rounds:
+    if len(runs) >= (plan.compared_rounds if part in COMPARED_PARTS else plan.rounds):
         return None
     if part in plan.steady:
         return plan.steady[part]

@@ -45,7 +45,7 @@ class Plan:
     """
 
     contenders: Sequence[Contender] = (APP, DJANGO, *PEERS)
-    rounds: int = 3
+    rounds: int = 5
     seconds: float = 1.2
     pickups: int = 15
 

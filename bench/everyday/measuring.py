@@ -42,7 +42,7 @@ class Plan:
     """
 
     contenders: Sequence[Contender] = CONTENDERS
-    rounds: int = 3
+    rounds: int = 5
     seconds: float = 1.0
     pickups: int = 15
 

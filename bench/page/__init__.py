@@ -27,8 +27,7 @@ from bench.records import Raw, Record
 _INTRO = """# Benchmarks
 
 How fast the game answers its players, and how the emq job queue compares with others.
-`make bench` writes this page from the raw results in [results](results).
-[A separate run](results/crowd.md), at the commit that it names, compares a crowd with the previous release."""
+`make bench` writes this page from the raw results in [results](results)."""
 
 _METHOD = Path(__file__).with_name("method.md.in").read_text("utf-8")
 

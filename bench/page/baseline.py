@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from bench.baseline.bots import AIOGRAM, OURS
-from bench.page.markdown import blocks, format_rate, table
+from bench.page.markdown import blocks, format_rate, medians, table
+from bench.page.ratio import Ratio
 from bench.records import Raw
 
 TITLE = "## Compared with a minimal bot"
@@ -12,7 +13,6 @@ _POLL_SIZE = 100  # the most updates that getUpdates returns
 # The label, the run, the result's key and its format.
 _ROWS = (
     ("Quiet: median latency, ms", "quiet", "p50_ms", ",.0f"),
-    ("Quiet: p99 latency, ms", "quiet", "p99_ms", ",.0f"),
     ("Quiet: CPU time per guess, ms", "quiet", "cpu_ms_per_guess", ".1f"),
     ("Quiet: Bot API calls per guess", "quiet", "calls_per_guess", ".2f"),
     ("Quiet: Bot API calls until the result appears", "quiet", "calls_until_result", ".2f"),
@@ -30,20 +30,24 @@ def section(data: Raw) -> str:
     plan, latency_ms = data["plan"], data["latency_ms"]
     rows = []
     for label, run, key, spec in _ROWS:
-        ours, theirs = (data[run][name][key] for name in (OURS, AIOGRAM))
+        ours, theirs = (medians(data[run])[name][key] for name in (OURS, AIOGRAM))
         # An idle aiogram bot uses next to nothing, so a ratio would be noise.
-        ratio = "" if key.startswith("idle") else f"{ours / theirs:.2f}"
+        ratio = (
+            "" if key.startswith("idle") else Ratio.of(key, data[run][OURS], data[run][AIOGRAM]).describe()
+        )
         rows.append([label, format(ours, spec), format(theirs, spec), ratio])
     return blocks(
         TITLE,
         f"The [other bot](baseline/drivers/aiogram_bot.py) uses aiogram {data['aiogram']} and uvloop, keeps its games "
         "in memory, and sends one message per guess.\n"
-        "Ours is `codemojex up` with its defaults, on SQLite; its CPU time and memory include Valkey.",
+        "Ours is `codemojex up` with its defaults, on SQLite; its CPU time and memory include Valkey. "
+        f"Each result is the median of {plan['rounds']} rounds.",
         table(("", OURS, AIOGRAM, "Ratio"), rows),
         f"In the quiet run, {plan['quiet_players']} players type {plan['quiet_rate']} guesses/s for "
         f"{plan['quiet_s']} s, with Telegram {latency_ms} ms away. Latency cannot fall below that round trip.\n"
         f"At the peak, {plan['peak_players']:,} players guess as fast as they are answered for {plan['peak_s']} s. "
-        f"Both bots poll; with a webhook, ours answers {format_rate(data['webhook'][OURS]['rate'])} guesses/s.\n"
+        "Both bots poll. In one run with a webhook, ours answered "
+        f"{format_rate(data['webhook'][OURS]['rate'])} a second.\n"
         f"At {latency_ms} ms, Telegram delivers at most {_POLL_SIZE * 1000 / latency_ms:,.0f} updates/s, "
         "and fewer to a bot that commits them first; "
         "see [Throughput limits](../docs/operating/scale.md#throughput-limits).",

@@ -1,4 +1,4 @@
-"""Render the crowd benchmark: a section of bench/README.md, or a page that compares this version with a commit."""
+"""Render the crowd benchmark: a section of bench/README.md, which can also compare this version with a commit."""
 
 from __future__ import annotations
 
@@ -10,11 +10,12 @@ from bench import checks
 from bench.baseline.bots import AIOGRAM
 from bench.crowd import app, chat, measuring, rush, search
 from bench.crowd.bounded import GENERATOR
-from bench.crowd.subjects import CURRENT, FAR
+from bench.crowd.subjects import CURRENT
 from bench.crowd.visitors import EXTRAS_EVERY, GROUP_SIZE, THINK_S
 from bench.databases import SQLITE
 from bench.game import LATENCY_MS
 from bench.page.markdown import blocks, table
+from bench.page.ratio import Ratio
 from bench.records import Raw
 
 Runs = Sequence[Raw]
@@ -27,7 +28,7 @@ _METHOD = f"""
   They read the code from the database, because solving it would take CPU time from the bot.
 - **In chat,** they make {chat.GUESSES} guesses by tapping a key a second. Of ten people, {chat.MIX.count(chat.LINK)} follow the daily's link, and {chat.MIX.count(chat.GREETING)} press Play on the greeting, which opens a first solo game.
   The rest are in groups of {GROUP_SIZE}: {chat.MIX.count(chat.POST)} press Play on the daily post, and {chat.MIX.count(chat.RACE)} race on the shared board. One in {EXTRAS_EVERY} of those who play in private takes a hint, and one in {EXTRAS_EVERY} of the daily's players sets a reminder.
-- **In the Mini App,** they make {app.GUESSES} guesses in the daily, and take hints and set reminders as often. One in {app.POST_EVERY} comes from a group's post.
+- **In the Mini App,** they make {app.GUESSES} guesses in the daily, and one in {app.POST_EVERY} comes from a group's post. Hints and reminders come at the end of a visit, which almost nobody reaches in these short runs.
   They send the requests, timeouts, retries, long polls and fallback reads of that version's page. They connect over loopback, and do not download the page's files.
 - **A search's rush ends once its question is answered,** which is before the last people have finished. A longer rush holds a lower rate, because the bot's backlog has more time to grow.
 - **A result's latency** runs from the tap on ✅, or from sending the guess, until the result is shown. A guess without a result counts with the time that it had waited.
@@ -35,28 +36,12 @@ _METHOD = f"""
 """  # noqa: E501
 
 
-def report(results: Raw, commit: str | None, source: str) -> str:
-    """Return the Markdown of bench/results/crowd.md."""
-    command = f"python -m bench.crowd {commit or ''}".strip()
-    return (
-        blocks(
-            "# A crowd",
-            f"Measured at {source}, with `{command}`.",
-            *_parts(results, "##"),
-            _targets(results, commit) if commit else "",
-            "## Method",
-            _METHOD,
-        )
-        + "\n"
-    )
-
-
 def section(results: Raw) -> str:
     """Render the section of bench/README.md for the "crowd" benchmark."""
-    return blocks("## A crowd", *_parts(results, "###"), "### How the crowd is measured", _METHOD)
+    return blocks("## A crowd", *_parts(results), "### How the crowd is measured", _METHOD)
 
 
-def _parts(results: Raw, heading: str) -> Iterator[str]:
+def _parts(results: Raw) -> Iterator[str]:
     for part, (title, text, columns) in _PARTS.items():
         cells = [
             (version, database, runs)
@@ -71,14 +56,26 @@ def _parts(results: Raw, heading: str) -> Iterator[str]:
                 for version, database, runs in cells
             )
             yield blocks(
-                f"{heading} {title}",
-                text.format(**cells[0][2][0]),
+                f"### {title}",
+                text.format(rounds=len(cells[0][2]), **cells[0][2][0]),
                 table(("Bot", "Database", *columns), rows, labels=2),
+                "\n".join(_ratios(results[part])) if part in measuring.COMPARED_PARTS else "",
             )
     if failures := list(checks.crowd_failures(results)):
         yield f"**Some runs failed their checks:** {'; '.join(failures)}."
     else:
         yield "No guess was lost in any run, and every audit was clean."
+
+
+def _ratios(by_version: Raw) -> Iterator[str]:
+    """Compare this version's rate with that of each other bot that ran as many rounds."""
+    for database, ours in by_version.get(CURRENT, {}).items():
+        for version, by_database in by_version.items():
+            theirs = by_database.get("" if version == AIOGRAM else database, [])
+            is_paired = version != CURRENT and 0 < len(ours) == len(theirs)
+            if is_paired and all(run["guesses_per_s"] for run in theirs):
+                ratio = Ratio.of("guesses_per_s", ours, theirs).describe(f"that of {version}")
+                yield f"- With {database}, the rate is {ratio}."
 
 
 def _median(runs: Runs, path: str) -> float | None:
@@ -133,8 +130,8 @@ _PARTS: Mapping[str, tuple[str, str, Mapping[str, Column]]] = {
         "{taps_per_guess} taps, and the rate is that of the answered taps divided by that number.\n"
         f"**People at once** is calculated from it, for people who also think for {THINK_S:g} s before each guess. "
         "It is the limit, so plan for about half of it.\n"
-        "The aiogram bot, `bench/baseline/drivers/aiogram_bot.py`, stores nothing, and answers a key with a toast "
-        "and ✅ with a message. Our CPU time includes the servers.",
+        "The [aiogram bot](#compared-with-a-minimal-bot) answers a key with a toast, and ✅ with a message. "
+        "Our CPU time includes the servers. Each result is the median of {rounds} runs.",
         {
             "People at once": people_at_once,
             "Tapped guesses/s": _column("guesses_per_s", ".1f"),
@@ -182,71 +179,3 @@ _PARTS: Mapping[str, tuple[str, str, Mapping[str, Column]]] = {
     "quiet": ("A quiet bot", "{players} players type a few guesses a second.", _RESULT | _MEMORY),
     "quiet-taps": ("A quiet bot, with taps", "{players} players tap once a second.", _RESULT | _TAP),
 }
-
-
-def _targets(results: Raw, commit: str) -> str:
-    """Return the table of ratios, in which bold marks a target that this version misses."""
-
-    def value(part: str, path: str, version: str, database: str) -> float | None:
-        runs = results.get(part, {}).get(version, {}).get(database, [])
-        return _median(_bound(runs) if part in ("chat", "app") else runs, path)
-
-    def far_to_sqlite(part: str, path: str) -> Callable[[str], float | None]:
-        return lambda version: _ratio(value(part, path, version, FAR), value(part, path, version, SQLITE))
-
-    def to_commit(part: str, path: str, database: str) -> Callable[[str], float | None]:
-        return lambda version: _ratio(
-            value(part, path, version, database), value(part, path, commit, database)
-        )
-
-    def row(label: str, figure: Callable[[str], float | None], low: float = 0, high: float = 0) -> list[str]:
-        old, new = ("" if each is None else f"{each:.2f}" for each in (figure(commit), figure(CURRENT)))
-        is_met = (current := figure(CURRENT)) is None or low <= current <= (high or current)
-        target = f"≥ {low:g}" if low else f"≤ {high:g}" if high else ""
-        return [label, target, old, new if is_met else f"**{new}**"]
-
-    def overload_rows(database: str) -> list[list[str]]:
-        def boards(version: str) -> float | None:
-            return _ratio(*(value(part, "boards", version, database) for part in ("overload", "app")))
-
-        def p95_s(version: str) -> float | None:
-            return _ratio(value("overload", "result_ms.p95", version, database), 1_000)
-
-        def normal_after_s(version: str) -> float | None:
-            if value("overload", "arrived", version, database) is None:
-                return None
-            found = value("overload", "normal_after_s", version, database)
-            return float("inf") if found is None else found
-
-        return [
-            row(f"Overloaded app, {database}: boards ÷ those at the rate that held", boards, low=1),
-            row(f"Overloaded app, {database}: result p95, s", p95_s, high=3),
-            row(f"Overloaded app, {database}: normal after, s", normal_after_s, high=15),
-        ]
-
-    def answered(version: str) -> float | None:
-        share = _ratio(*(value("tappers", name, version, FAR) for name in ("answered", "sent")))
-        return None if share is None else int(100 * share) / 100  # never rounded up to 1
-
-    rows = [
-        row("Tapping players, far: share of guesses answered", answered, low=1),
-        row("Tapping players: median, far ÷ SQLite", far_to_sqlite("tappers", "result_ms.p50"), high=2),
-        row(f"Tapped guesses/s, SQLite ÷ {commit}", to_commit("capacity", "guesses_per_s", SQLITE), low=1.5),
-        row("Tapped guesses/s, far ÷ SQLite", far_to_sqlite("capacity", "guesses_per_s"), low=0.6),
-        row("Arrival rate held in chat, far ÷ SQLite", far_to_sqlite("chat", "rate"), low=0.6),
-        row("Arrival rate held in the app, far ÷ SQLite", far_to_sqlite("app", "rate"), low=0.6),
-        *overload_rows(SQLITE),
-        *overload_rows(FAR),
-        row(f"Typed guesses/s, SQLite ÷ {commit}", to_commit("typed", "guesses_per_s", SQLITE)),
-        row(f"Typed guesses/s, far ÷ {commit}", to_commit("typed", "guesses_per_s", FAR)),
-        row(f"Quiet median ÷ {commit}", to_commit("quiet", "result_ms.p50", SQLITE)),
-    ]
-    return blocks(
-        "## Targets",
-        f"Far is {FAR}. **Bold** marks a target that this version misses, and an empty cell lacks a measurement.",
-        table(("", "Target", commit, CURRENT), rows),
-    )
-
-
-def _ratio(numerator: float | None, denominator: float | None) -> float | None:
-    return None if numerator is None or not denominator else numerator / denominator

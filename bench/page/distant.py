@@ -6,7 +6,7 @@ from statistics import median
 
 from bench.distant import measuring, releases
 from bench.distant.measuring import APP, DJANGO, PEERS
-from bench.page.markdown import blocks, format_rate, medians, rate_deviation, table
+from bench.page.markdown import blocks, format_rate, medians, table
 from bench.page.summary import Standing
 from bench.peers.installing import version
 from bench.records import Raw
@@ -17,7 +17,7 @@ _PATH = "[Hosted](#with-a-hosted-server)"
 
 def standings(data: Raw) -> list[Standing]:
     """Compare `emq.App` and the Django backend with the peers."""
-    results = medians(data["runs"])
+    results = data["runs"]
     peers = {peer.name: results[peer.name] for peer in PEERS if peer.name in results}
     return [
         Standing(f"{_PATH}: {label}", "all", results[ours.name], peers)
@@ -45,7 +45,6 @@ def section(data: Raw) -> str:
         "including Django's two log lines per task.\n"
         "A busy task waits 10 ms, and then enqueues a follow-up in another queue. "
         f"Each result is the median of {data['rounds']} runs with Python {data['python']}, after a warm-up. "
-        f"A single run's rate differed from its median by up to {rate_deviation(data['runs']):.0%}. "
         "mayu cannot connect with TLS.",
         table(("", "Enqueue, calls/s", "Empty tasks/s", "Busy tasks/s", "Idle pickup, ms"), rows),
         "A job costs an `emq.App` worker no round trip of its own: claims are made ahead, and completions go in "

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bench.everyday.measuring import LIST_FLOOR, SCRIPT_FLOOR
 from bench.everyday.roster import APP, CONTENDERS, DJANGO, DJANGO_WITH_LOG, Contender
-from bench.page.markdown import blocks, format_rate, medians, rate_deviation, table
+from bench.page.markdown import blocks, format_rate, medians, table
 from bench.page.summary import Standing
 from bench.peers.installing import version
 from bench.records import Raw
@@ -15,13 +15,13 @@ _PEERS = [contender for contender in CONTENDERS if contender not in (APP, DJANGO
 
 
 def standings(data: Raw) -> list[Standing]:
-    """Compare `emq.App` with all peers, and the Django backend with the other backends."""
-    results = medians(data["runs"])
+    """Compare `emq.App` with all peers, and the Django backend, with its defaults, with the other backends."""
+    results = data["runs"]
     peers = {peer.name: results[peer.name] for peer in _PEERS if peer.name in results}
     backends = {peer.name: peers[peer.name] for peer in _PEERS if peer.backend and peer.name in peers}
     rows = (
         (APP, "`emq.App`", "all", peers),
-        (DJANGO, "Django backend", "Django backends", backends),
+        (DJANGO_WITH_LOG, "Django backend", "Django backends", backends),
     )
     return [
         Standing(f"{_PATH}: {label}", among, results[ours.name], others)
@@ -47,8 +47,7 @@ def section(data: Raw) -> str:
         f"Blocking code enqueues one call at a time, with an argument of {data['payload_bytes']} bytes. "
         "The library's command-line worker runs a plain `def` task, which only counts its calls, in one process.\n"
         f"Each result is the median of {data['rounds']} runs with Python {data['python']} and {data['server']} "
-        "on loopback TCP, without persistence. "
-        f"A single run's rate differed from its median by up to {rate_deviation(data['runs']):.0%}.",
+        "on loopback TCP, without persistence.",
         table(("", "Settings", "A killed worker's job", *columns), rows, labels=3),
         "- **Idle pickup** runs from the enqueue call until the task starts, with about 50 ms between jobs. "
         "dramatiq polls, and takes longer after a longer pause.\n"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from statistics import median
 
 from bench.records import Raw
@@ -19,25 +19,12 @@ def table(columns: Sequence[str], rows: Iterable[Sequence[str]], labels: int = 1
     return "\n".join(f"| {' | '.join(row)} |" for row in (columns, rule, *rows))
 
 
-def medians(runs: Raw) -> dict[str, dict[str, float]]:
+def medians(runs: Mapping[str, Sequence[Raw]]) -> dict[str, dict[str, float]]:
     """Return the median of each measure, for each contender's list of runs."""
     return {
         name: {measure: median(run[measure] for run in own_runs) for measure in own_runs[0]}
         for name, own_runs in runs.items()
     }
-
-
-def rate_deviation(runs: Raw) -> float:
-    """Return the largest relative difference between one run's rate and its contender's median."""
-    results = medians(runs)
-    return float(
-        max(
-            abs(run[measure] / results[name][measure] - 1)
-            for name, own_runs in runs.items()
-            for run in own_runs
-            for measure in run.keys() & {"enqueue", "drain", "busy"}
-        )
-    )
 
 
 def format_rate(rate: float) -> str:

@@ -23,11 +23,13 @@ _TASK_FRAMEWORKS = frozenset({TASKS, LOW_LEVEL, *(peer.name for peer in PEERS if
 
 def standings(data: Raw) -> list[Standing]:
     """Compare raw payloads with all peers, and typed tasks with the task frameworks."""
-    enqueue_rates, drain_rates = _rates(data, "enqueue"), _rates(data, "drain")
+    enqueues, drains = _measured(data, "enqueue"), _measured(data, "drain")
     results = {
-        name: {"enqueue": rate, "drain": drain_rates[name]}
-        for name, rate in enqueue_rates.items()
-        if name in drain_rates
+        name: [
+            {"enqueue": enqueues[name]["jobs"] / enqueue_s, "drain": drains[name]["jobs"] / drain_s}
+            for enqueue_s, drain_s in zip(enqueues[name]["times_s"], drains[name]["times_s"], strict=True)
+        ]
+        for name in enqueues.keys() & drains.keys()
     }
     peers = {peer.name: results[peer.name] for peer in PEERS if peer.name in results}
     frameworks = {name: rates for name, rates in peers.items() if name in _TASK_FRAMEWORKS}
@@ -43,15 +45,6 @@ def section(data: Raw) -> str:
     """Render this section from the "queues" benchmark's results."""
     results = {operation: _measured(data, operation) for operation in ("enqueue", "drain", "extend")}
     enqueue_rates, drain_rates = _rates(data, "enqueue"), _rates(data, "drain")
-    deviation = max(
-        (
-            abs(median(runs["times_s"]) / time_s - 1)
-            for operation in ("enqueue", "drain")
-            for runs in results[operation].values()
-            for time_s in runs["times_s"]
-        ),
-        default=0.0,
-    )
     extend_ms = {name: 1_000 * median(runs["times_s"]) for name, runs in results["extend"].items()}
     names = sorted(
         enqueue_rates.keys() & drain_rates.keys(),
@@ -75,9 +68,7 @@ def section(data: Raw) -> str:
         f"One process enqueues jobs of {data['payload_bytes']} bytes, using the library's bulk call if it has one. "
         "One worker then drains them, with one handler call per job, async where the library supports it.\n"
         "The handler does nothing, so real handlers narrow the differences. Each result is the median of "
-        f"{data['rounds']} runs "
-        f"with {data['setup']}, without persistence.\n"
-        f"A single run differed from its median by up to {deviation:.0%}.",
+        f"{data['rounds']} runs with {data['setup']}, without persistence.",
         table(columns, rows, labels=2),
         _notes(names, enqueue_rates, drain_rates),
         "**Bytes left** is server memory still in use after the drain. emq keeps a marker for each "
@@ -100,8 +91,6 @@ def _rates(data: Raw, operation: str) -> dict[str, float]:
 
 def _notes(names: Sequence[str], enqueue_rates: Mapping[str, float], drain_rates: Mapping[str, float]) -> str:
     lines = ["- Task frameworks also encode arguments and dispatch by name.", f"- {TASK_CALLS}"]
-    if TASKS not in names:
-        lines.append("  This run has no result for typed tasks; see [the task benchmark](results/tasks.md).")
     if BATCH in drain_rates:
         lines.append(f"- With a batch handler, emq drains {format_rate(drain_rates[BATCH])} jobs/s.")
     if RAW in names:

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from pathlib import Path
+from statistics import median
 
 from bench.baseline.bots import AIOGRAM, OURS
 from bench.crowd.subjects import CURRENT, FAR
 from bench.databases import SQLITE
-from bench.page import crowd, distant, queues
+from bench.page import crowd, distant, everyday, queues
 from bench.page.markdown import format_rate
+from bench.page.ratio import Ratio
 from bench.page.summary import Standing
 from bench.records import Raw, Record
 
@@ -23,6 +25,7 @@ _HOSTED_ROWS = {
     "Hosted: idle pickup, ms": "pickup_ms",
 }
 _BULK_ROWS = {"Loopback: bulk enqueue, tasks/s": "enqueue", "Loopback: empty `async def` tasks/s": "drain"}
+_EVERYDAY_ROWS = {"Loopback: blocking enqueues/s": "enqueue", "Loopback: empty `def` tasks/s": "drain"}
 
 
 def read_front_pages(root: Path) -> str:
@@ -32,16 +35,15 @@ def read_front_pages(root: Path) -> str:
 
 def outdated_lines(readme: str, records: Mapping[str, Record]) -> list[str]:
     """Return the lines that follow from these results, but that ``readme`` lacks."""
-    hosted_app, typed_tasks = (
-        distant.standings(records["distant"].data)[0],
-        queues.standings(records["queues"].data)[1],
+    tables = (
+        (distant.standings(records["distant"].data)[0], _HOSTED_ROWS),
+        (queues.standings(records["queues"].data)[1], _BULK_ROWS),
+        (everyday.standings(records["everyday"].data)[0], _EVERYDAY_ROWS),
     )
     lines = [
         *_tapping(records["crowd"].data["capacity"][CURRENT]),
-        _long_rush(records["crowd"].data["long"][CURRENT]),
-        *_game(records["load"].data, records["baseline"].data),
-        *(_row(label, hosted_app, measure) for label, measure in _HOSTED_ROWS.items()),
-        *(_row(label, typed_tasks, measure) for label, measure in _BULK_ROWS.items()),
+        *_typing(records["baseline"].data),
+        *(_row(label, standing, measure) for standing, rows in tables for label, measure in rows.items()),
     ]
     return [line for line in lines if line not in readme]
 
@@ -53,33 +55,25 @@ def _tapping(runs_by_database: Raw) -> list[str]:
     ]
 
 
-def _long_rush(runs_by_database: Raw) -> str:
-    phrases = {SQLITE: "it served {:g} newcomers a second on SQLite", FAR: f", and {{:g}} with {FAR}"}
-    return "".join(
-        phrases[database].format(runs[0]["rate"]) for database, runs in runs_by_database.items() if runs
-    )
-
-
-def _game(load: Raw, baseline: Raw) -> list[str]:
-    overload, run = load["overload"][0], load["runs"][0]
+def _typing(baseline: Raw) -> list[str]:
     peak, quiet_cpu = (
-        baseline[part][OURS][measure] / baseline[part][AIOGRAM][measure]
+        Ratio.of(measure, baseline[part][OURS], baseline[part][AIOGRAM])
         for part, measure in (("polling", "rate"), ("quiet", "cpu_ms_per_guess"))
     )
+    rate = median(run["rate"] for run in baseline["polling"][OURS])
     return [
-        f"with production defaults, {run['database']} and a simulated Telegram {run['options']['latency-ms']} ms away, "
-        f"an overloaded bot answers about {round(overload['report']['rate_in_window'], -1):,.0f} "
-        "typed guesses a second.",
-        f"At half of that rate, the median answer takes {run['report']['latencies']['answer']['p50']:,.0f} ms. "
-        f"The bot's peak rate is {peak:.1f} times that of an aiogram bot that stores nothing, "
-        f"but under a light load it uses {quiet_cpu:.1f} times as much CPU.",
+        f"answers about {round(rate, -1):,.0f} typed guesses a second",
+        f"That is {_headline(peak, 'the rate of an aiogram bot')}",
+        f"Under a light load, its CPU time is {_headline(quiet_cpu, 'that of the aiogram bot')}",
     ]
 
 
 def _row(label: str, standing: Standing, measure: str) -> str:
-    best, _ = standing.best_peer(measure)
-    ours, theirs = (
-        f"{value:.1f}" if measure == "pickup_ms" else format_rate(value)
-        for value in (standing.ours[measure], best)
-    )
-    return f"| {label} | {f'**{ours}**' if standing.loses(measure) else ours} | {theirs} |"
+    value = median(run[measure] for run in standing.ours)
+    ours = f"{value:.1f}" if measure == "pickup_ms" else format_rate(value)
+    verdict = _headline(*standing.against_best(measure))
+    return f"| {label} | {ours} | {f'**{verdict}**' if standing.loses(measure) else verdict} |"
+
+
+def _headline(ratio: Ratio, other: str) -> str:
+    return f"a tie with {other}" if ratio.is_tie else f"{ratio.median:.2f}× {other}"

@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from statistics import median
 
 from bench.page.markdown import blocks, format_failure_warning, table
+from bench.page.ratio import Ratio
 from bench.records import Raw
 
 _TITLE = "## Compared with the previous release"
@@ -41,21 +42,14 @@ def section(data: Raw) -> str:
         f"The versions alternate in {len(peak_pairs)} pairs "
         f"of {peak_pairs[0]['current']['options']['seconds']} s runs, "
         "and each ratio is computed within a pair.",
-        table(["", data["release"], "Current", "Ratio", "Range of ratios"], rows),
+        table(["", data["release"], "Current", "Ratio"], rows),
         format_failure_warning(pair[version] for pair in data["pairs"] for version in ("release", "current")),
     )
 
 
 def _row(label: str, pairs: Sequence[Raw], metric: Callable[[Raw], float]) -> list[str]:
-    old_values, new_values = (
-        [metric(pair[version]["report"]) for pair in pairs] for version in ("release", "current")
+    old, new = (
+        [{label: metric(pair[version]["report"])} for pair in pairs] for version in ("release", "current")
     )
-    ratios = [after / before for before, after in zip(old_values, new_values, strict=True)]
-    spread = f"{min(ratios):.2f} to {max(ratios):.2f}"
-    return [
-        label,
-        f"{median(old_values):,.0f}",
-        f"{median(new_values):,.0f}",
-        f"{median(ratios):.2f}",
-        spread,
-    ]
+    values = (f"{median(run[label] for run in runs):,.0f}" for runs in (old, new))
+    return [label, *values, Ratio.of(label, new, old).describe()]

@@ -6,7 +6,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from bench.game import CAPACITY_SHARE
-from bench.page.markdown import blocks, format_rate, table
+from bench.page.markdown import blocks, format_rate, medians, table
+from bench.page.ratio import Ratio
 from bench.records import Raw
 
 LINK = "[summary](#summary)"
@@ -42,22 +43,25 @@ class Standing:
 
     Attributes:
         among: which kind of peers it is compared with.
-        ours: emq's results, by measure.
+        ours: emq's results in each round, by measure.
         peers: the same results for each peer, by name.
     """
 
     label: str
     among: str
-    ours: Mapping[str, float]
-    peers: Mapping[str, Mapping[str, float]]
+    ours: Sequence[Raw]
+    peers: Mapping[str, Sequence[Raw]]
 
-    def best_peer(self, measure: str) -> tuple[float, str]:
-        """Return the best result among the peers, and that peer's name."""
-        return _MEASURES[measure][1]((results[measure], name) for name, results in self.peers.items())
+    def against_best(self, measure: str) -> tuple[Ratio, str]:
+        """Return emq's ratio to the peer with the best median, and that peer's name."""
+        results = medians(self.peers)
+        peer = _MEASURES[measure][1](results, key=lambda name: results[name][measure])
+        return Ratio.of(measure, self.ours, self.peers[peer]), peer
 
     def loses(self, measure: str) -> bool:
-        """Return whether a peer's result is better than emq's."""
-        return _MEASURES[measure][1](self.ours[measure], self.best_peer(measure)[0]) != self.ours[measure]
+        """Return whether that peer was better than emq in every round."""
+        ratio, _ = self.against_best(measure)
+        return ratio.high < 1 if _MEASURES[measure][1] is max else ratio.low > 1
 
 
 def section(headlines: Sequence[Headline], standings: Sequence[Standing]) -> str:
@@ -96,14 +100,15 @@ def _standings(standings: Sequence[Standing]) -> str:
     if not rows:
         return ""
     return blocks(
-        "Each cell below divides emq's result by that of the best peer in its column. **Bold** marks where emq loses.",
+        "Each cell below divides emq's result by that of the best peer in its column, and gives the "
+        "[median and the range](#method) of the rounds. **Bold** marks where emq loses.",
         table(("emq", "Peers", *(column for column, _ in _MEASURES.values())), rows, labels=2),
     )
 
 
 def _ratio(standing: Standing, measure: str) -> str:
-    if measure not in standing.ours:
+    if measure not in standing.ours[0]:
         return ""
-    best, peer = standing.best_peer(measure)
-    text = f"{standing.ours[measure] / best:.2f}× {peer}"
+    ratio, peer = standing.against_best(measure)
+    text = ratio.describe(peer)
     return f"**{text}**" if standing.loses(measure) else text

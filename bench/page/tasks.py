@@ -1,4 +1,4 @@
-"""Render bench/results/tasks.md, which compares emq's tasks with the fastest peers and with an earlier commit."""
+"""Render the report that compares emq's tasks with the fastest peers and with an earlier commit."""
 
 from __future__ import annotations
 
@@ -6,8 +6,9 @@ from collections.abc import Mapping, Sequence
 from statistics import median
 
 from bench.distant.measuring import APP, DJANGO, ROUND_TRIP_MS
-from bench.page.markdown import blocks, format_rate, medians, table
+from bench.page.markdown import blocks, format_rate, table
 from bench.page.queues import TASK_CALLS
+from bench.page.ratio import Ratio
 from bench.peers.measuring import LOW_LEVEL, RELEASE, TASKS
 from bench.peers.roster import EMQ
 from bench.records import Raw
@@ -52,7 +53,7 @@ def of_release(name: str) -> str:
 
 def render(parts: Mapping[str, Raw], release: str, provenance: str) -> str:
     """Return the report for the parts that were measured, which are "bulk", "hosted" or both."""
-    results = medians({name: runs for part in parts.values() for name, runs in part["runs"].items()})
+    results = {name: runs for part in parts.values() for name, runs in part["runs"].items()}
     rows = [
         [
             label,
@@ -64,10 +65,10 @@ def render(parts: Mapping[str, Raw], release: str, provenance: str) -> str:
     ]
     text = blocks(
         "# emq's tasks compared with the fastest peers and an earlier release",
-        f"`python -m bench.tasks {release}` wrote this page at {provenance}.\n"
+        f"Measured at {provenance}.\n"
         f'"{RELEASE}" is the emq of {release}, with the same interpreter and dependencies. All contenders take turns. '
-        "The [main page](../README.md#emq-compared-with-other-job-queues) describes the workloads.",
-        table(("Ratio of medians", "This version", "Release"), rows),
+        "bench/README.md describes the workloads.",
+        table(("", "This version", "Release"), rows),
         *(_section(part, *_PARTS[name]) for name, part in parts.items()),
     )
     return f"{text}\n"
@@ -75,10 +76,10 @@ def render(parts: Mapping[str, Raw], release: str, provenance: str) -> str:
 
 def _ratio(results: Raw, measure: str, ours: str, others: Sequence[str]) -> str:
     """Return an empty string if any result is missing, because the missing peer may be the best."""
-    if any(measure not in results.get(name, ()) for name in (ours, *others)):
+    if any(name not in results or measure not in results[name][0] for name in (ours, *others)):
         return ""
-    best, name = max((results[name][measure], name) for name in others)
-    return f"{results[ours][measure] / best:.2f}× {name}"
+    best = max(others, key=lambda name: median(run[measure] for run in results[name]))
+    return Ratio.of(measure, results[ours], results[best]).describe(best)
 
 
 def _section(part: Raw, title: str, text: str, columns: Mapping[str, str]) -> str:

@@ -13,7 +13,7 @@ TITLE = "### Enqueueing in a transaction"
 
 def standings(data: Raw) -> list[Standing]:
     """Compare the outbox with the peers. The enqueue rate is the rate of commits."""
-    results = medians(data["runs"])
+    results = data["runs"]
     if OUTBOX.name not in results:
         return []
     peers = {peer.name: results[peer.name] for peer in PEERS if peer.name in results}

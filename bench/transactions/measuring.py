@@ -77,7 +77,7 @@ class Plan:
     """
 
     contenders: Sequence[Contender] = (ALONE, OUTBOX, *PEERS)
-    rounds: int = 3
+    rounds: int = 5
     transactions: int = 3_000
     pickups: int = 25
     backlogs: Sequence[int] = (10_000, 100_000)

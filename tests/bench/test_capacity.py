@@ -97,9 +97,7 @@ def test_the_page_leads_with_the_runs_below_capacity_and_shows_overload_apart(be
     assert "| Mini App, PostgreSQL | 300 | 450 | 150 | 148 | 200 | 400 |" in summary
     assert "| PostgreSQL | 1,200 | 600 | 4,000 | 9,000 |" in rest.partition("### Overload in chats")[2]
     assert bench.measured == Counter(set(command.DEFAULT_SECTIONS) - {"release"})
-    printed = capsys.readouterr().out
-    assert "answers about 1,000 typed guesses" in printed
-    assert "the median answer takes 200 ms" in printed
+    assert "typed guesses a second" in capsys.readouterr().out, "the empty front pages lack this line"
 
 
 @pytest.mark.parametrize(

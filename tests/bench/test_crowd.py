@@ -51,7 +51,6 @@ def fake_run(part: str, run: Rush, subject: Subject) -> Raw:
 @pytest.fixture
 def run_command(tmp_path, monkeypatch):
     """Return a function that runs the command with `fake_run`, and returns the parts that it measured."""
-    monkeypatch.setattr(command, "REPORT", tmp_path / "crowd.md")
     monkeypatch.setattr(command, "RUN_FOLDER", tmp_path / "runs")
     monkeypatch.setattr(command, "git", lambda *_: OLD)
     monkeypatch.setattr(records, "commit", lambda: "current1")
@@ -76,19 +75,24 @@ def test_the_search_brackets_the_limit(first_rate):
     assert held <= 40 < failed <= search.PRECISION * held
 
 
-def test_the_page_is_written_once_every_part_is_measured(run_command):
+def test_the_report_has_every_saved_part_and_compares_the_bots(run_command, capsys):
+    def report():
+        return capsys.readouterr().out
+
     assert run_command(OLD, "--only", "app", "typed") == {"app", "typed"}
-    assert not command.REPORT.exists()
+    assert "by tapping\n" not in report()
 
     assert run_command(OLD, "--resume") == set(measuring.DEFAULT_PARTS) - {"app", "typed"}
-    text = command.REPORT.read_text("utf-8")
+    text = report()
     assert f"| {CURRENT} | SQLite | 560 | 40.0 |  | 500 |" in text
-    assert "| Tapped guesses/s, far ÷ SQLite | ≥ 0.6 | 0.25 | 1.00 |" in text
-    assert "| ≥ 1.5 | 1.00 | **1.00** |" in text
-    assert "| ≤ 15 | inf | 2.00 |" in text
+    assert f"With {FAR}, the rate is 4.00× that of {OLD} (4.00 to 4.00)." in text
+    assert "With SQLite, the rate is 1.00× that of aiogram (1.00 to 1.00, a tie)." in text
 
     assert run_command(OLD, "--only", "quiet") == {"quiet"}
-    assert command.REPORT.read_text("utf-8") == text
+    assert report() == text
+
+    run_command(OLD, "--only", "capacity", "--version", "aiogram", "--rounds", "1")
+    assert "that of aiogram" not in report(), "its one run has no partner"
 
 
 def test_runs_of_another_commit_are_not_reused(run_command, monkeypatch):

@@ -70,7 +70,7 @@ def test_release_section_compares_paired_runs_and_shows_failed_checks():
 
     section = release.section({"release": "old", "pairs": pairs})
 
-    assert "| 200 | 300 | 1.20 | 1.10 to 3.00 |" in section
+    assert "| 200 | 300 | 1.20× (1.10 to 3.00) |" in section
     assert "2 guesses have no score" in section
 
 

@@ -1,4 +1,4 @@
-"""The task benchmark measures an app's calls, keeps the two versions apart, and stores only a complete run."""
+"""The task benchmark measures an app's calls, and keeps the two versions apart."""
 
 from __future__ import annotations
 
@@ -65,19 +65,12 @@ def test_each_version_is_compared_with_the_best_peer_and_its_own_low_level_call(
     assert "× ArdiQ" not in text, "BlitzQ's drain is missing, so the best is unknown"
 
 
-@pytest.mark.parametrize(
-    ("flags", "absent", "is_written"),
-    [
-        ([], {}, True),
-        (["--smoke"], {}, False),
-        (["--only", "bulk"], {}, False),
-        ([], {"huey": "exited"}, False),
-    ],
-)
-def test_only_a_complete_run_writes_the_report(flags, absent, is_written, tmp_path, monkeypatch):
-    monkeypatch.setattr(tasks, "REPORT", tmp_path / "tasks.md")
+@pytest.mark.parametrize("flags", [[], ["--smoke"], ["--only", "bulk"]])
+@pytest.mark.parametrize("absent", [{}, {"huey": "exited"}])
+def test_the_report_is_printed_and_a_missing_contender_fails_the_command(flags, absent, monkeypatch, capsys):
     monkeypatch.setattr(tasks, "export", lambda _, folder: folder)
     monkeypatch.setattr(tasks.runtime, "run", lambda _: _part({}, **absent))
     monkeypatch.setattr(sys, "argv", ["tasks", "abc1234", *flags])
 
-    assert (tasks.main(), tasks.REPORT.exists()) == (len(absent), is_written)
+    assert tasks.main() == len(absent)
+    assert "is the emq of abc1234" in capsys.readouterr().out
