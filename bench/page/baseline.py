@@ -23,6 +23,14 @@ _ROWS = (
     ("Idle: share of a core", "quiet", "idle_cpu_share", ".2%"),
     ("Idle: wake-ups per second", "quiet", "idle_wakeups_per_s", ".1f"),
 )
+_AIOGRAM_NOTES = """
+**aiogram is tuned.** It has no limit on connections, no state storage and no filter that needs a thread. Like ours,
+it parses JSON with orjson, and collects garbage less often. Its handlers wait 1 ms, so that the next poll leaves first.
+
+**Its cost depends on the keyboard,** which each result carries, and which the simulated Telegram echoes in its reply.
+In one `py-spy` profile at the peak, encoding the message took about a fifth of its CPU time, and parsing that reply
+another fifth. The rest was divided about equally between sending HTTP requests, and parsing and handling updates.
+"""
 
 
 def section(data: Raw) -> str:
@@ -51,4 +59,5 @@ def section(data: Raw) -> str:
         f"At {latency_ms} ms, Telegram delivers at most {_POLL_SIZE * 1000 / latency_ms:,.0f} updates/s, "
         "and fewer to a bot that commits them first; "
         "see [Throughput limits](../docs/operating/scale.md#throughput-limits).",
+        _AIOGRAM_NOTES,
     )
