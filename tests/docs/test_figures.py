@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import re
+from itertools import product
 
 import pytest
 
 from bench import records
 from bench.page import readme
-from bench.page.markdown import medians
+from bench.page.ratio import Ratio
 from bench.records import ROOT
 
 pytestmark = pytest.mark.slow
@@ -16,22 +17,23 @@ pytestmark = pytest.mark.slow
 README = readme.read_front_pages(ROOT)
 RESULTS = records.load(ROOT / "bench/results")
 APP, DJANGO, OUTBOX = "emq.App", "emq's Django backend", "emq's outbox"
+DJANGOS = [DJANGO, f"{DJANGO} with its log"]
 DJANGO_PEERS, POSTGRES_PEERS = ["django-tasks-db", "django-tasks-rq"], ["PgQueuer", "procrastinate", "Oban"]
 
 # The README's words, the section and measures that they rest on, and whose results must be above whose.
 COMPARISONS = [
     ("faster than dramatiq, huey and Celery", "distant", "drain busy", [APP], ["dramatiq", "huey", "Celery"]),
     ("at pickups", "distant", "pickup_ms", [APP], ["huey"]),
-    ("enqueues | mayu, huey |", "everyday", "enqueue", ["mayu", "huey"], [APP]),
+    ("enqueues | mayu |", "everyday", "enqueue", ["mayu"], [APP]),
     ("memory | mayu, huey, Celery |", "everyday", "mib", [APP], ["mayu", "huey", "Celery"]),
     ("pickup | mayu, huey |", "everyday", "pickup_ms", [APP], ["mayu", "huey"]),
     ("memory | django-tasks-db, django-tasks-rq |", "everyday", "mib", [DJANGO], DJANGO_PEERS),
-    ("is faster than django-tasks-db and django-tasks-rq", "everyday", "enqueue drain", [DJANGO], DJANGO_PEERS),
+    ("is faster than django-tasks-db and django-tasks-rq", "everyday", "enqueue drain", DJANGOS, DJANGO_PEERS),
     ("hosted server | dramatiq", "distant", "drain busy", ["dramatiq"], [DJANGO]),
     ("huey at tasks that wait", "distant", "busy", ["huey"], [DJANGO]),
     ("tasks on loopback | mayu |", "everyday", "drain", ["mayu"], [APP]),
     ("job | PgQueuer, procrastinate, Oban |", "transactions", "pickup_ms", [OUTBOX], POSTGRES_PEERS),
-    ("transaction | PgQueuer, Oban |", "transactions", "enqueue", ["PgQueuer", "Oban"], [OUTBOX]),
+    ("transaction | Oban |", "transactions", "enqueue", ["Oban"], [OUTBOX]),
     ("backlog of committed jobs | PgQueuer |", "transactions", "drain", ["PgQueuer"], [OUTBOX]),
 ]  # fmt: skip
 
@@ -53,26 +55,18 @@ def test_the_manual_quotes_the_crowd_benchmark(database):
 
 
 @pytest.mark.parametrize(
-    "label", ["serves about ", "and about ", "answers about ", "answer takes ", "tasks/s | ", "pickup, ms | "]
+    "label", ["serves about ", "and about ", "answers about ", "That is ", "tasks/s | ", "pickup, ms | "]
 )
 def test_a_changed_figure_is_noticed(label):
     assert readme.outdated_lines(README.replace(label, f"{label}1"), RESULTS)
 
 
 @pytest.mark.parametrize(("words", "section", "measures", "higher", "lower"), COMPARISONS)
-def test_the_results_support_a_comparison(words, section, measures, higher, lower):
-    results = medians(RESULTS[section].data["runs"])
+def test_every_round_supports_a_comparison(words, section, measures, higher, lower):
+    runs = RESULTS[section].data["runs"]
 
     assert words in README
-    for measure in measures.split():
-        assert min(results[name][measure] for name in higher) > max(results[name][measure] for name in lower)
-
-
-def test_the_runs_overlap_where_the_readme_reports_a_tie():
-    ours, theirs = (
-        [run["enqueue"] for run in RESULTS["distant"].data["runs"][name]] for name in (APP, "huey")
-    )
-
-    assert "ties at single enqueues" in README
-    assert min(ours) < max(theirs)
-    assert min(theirs) < max(ours)
+    for measure, above, below in product(measures.split(), higher, lower):
+        ratio = Ratio.of(measure, runs[above], runs[below])
+        assert ratio.rounds >= 3
+        assert ratio.low > 1, f"{measure}: {above} has {ratio.describe(below)}"
