@@ -30,6 +30,9 @@ it parses JSON with orjson, and collects garbage less often. Its handlers wait 1
 **Its cost depends on the keyboard,** which each result carries, and which the simulated Telegram echoes in its reply.
 In one `py-spy` profile at the peak, encoding the message took about a fifth of its CPU time, and parsing that reply
 another fifth. The rest was divided about equally between sending HTTP requests, and parsing and handling updates.
+
+**At commit 4e155888, this comparison was run twice.** The second run's ratios fell within the first's ranges, except
+for the quiet latency, at 1.06×. Its CPU time at the peak had the same ratio, but was no longer a tie.
 """
 
 
