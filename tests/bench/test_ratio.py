@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from bench.page import summary
+from bench import records
+from bench.page import readme, summary
 from bench.page.summary import Standing
 
 
@@ -34,3 +35,13 @@ def test_the_best_peer_has_the_best_median_not_the_best_round():
     _, peer = Standing("emq", "all", steady, {"erratic": erratic, "steady": steady}).against_best("drain")
 
     assert peer == "steady"
+
+
+def test_a_front_page_reports_a_tie_without_a_ratio():
+    results = records.load(records.ROOT / "bench/results")
+    results["baseline"].data["polling"] = {
+        "codemojex": [{"rate": rate} for rate in (90, 190, 200)],
+        "aiogram": [{"rate": 100}] * 3,
+    }
+
+    assert "That is a tie with the rate of an aiogram bot" in readme.outdated_lines("", results)
