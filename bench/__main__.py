@@ -97,7 +97,8 @@ def publish(results: Mapping[str, Record], run_folder: Path, page_folder: Path) 
     for name in (*DEFAULT_SECTIONS, *LONG_SECTIONS):
         (results_folder / f"{name}.json").unlink(missing_ok=True)
     for name, record in results.items():
-        record.save(results_folder, name)
+        # The optional sections show some of the details, such as the memory samples.
+        (record.without_details() if name in _PAGE_SECTIONS else record).save(results_folder, name)
     shutil.copy(run_folder / _PEERS_REPORT, results_folder)
 
 

@@ -6,7 +6,7 @@ import json
 import os
 import platform
 import subprocess
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -32,6 +32,8 @@ _MEASURED_PATHS = (
     "tests/support/relay.py",
 )
 
+_REPORT_DETAILS = ("audit", "by_kind", "memory")  # a failed audit is also listed under "broken"
+
 Raw = dict[str, Any]
 
 
@@ -49,6 +51,16 @@ class Record:
     smoke: bool
     took_s: int
     data: Raw
+
+    def without_details(self) -> Record:
+        """Return a copy whose swarm reports lack the long parts that only help to investigate a run."""
+
+        def shorten(value: Raw) -> Raw:
+            for name in _REPORT_DETAILS:
+                value.get("report", {}).pop(name, None)
+            return value
+
+        return replace(self, data=json.loads(json.dumps(self.data), object_hook=shorten))
 
     def save(self, folder: Path, section: str) -> None:
         text = json.dumps(asdict(self), indent=1, ensure_ascii=False)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import dataclasses
 import sys
 
@@ -51,6 +52,22 @@ def test_publishing_removes_the_results_of_earlier_runs(tmp_path):
     command.publish(RESULTS, tmp_path, tmp_path)
 
     assert records.load(tmp_path / "results") == RESULTS
+
+
+def test_publishing_leaves_out_the_details_that_the_page_does_not_use(tmp_path):
+    (tmp_path / "peers.md").touch()
+    sample = {"second": 0, "mib": {"bot": 1, "worker": 2, "Valkey": 3}}
+    measured = copy.deepcopy(RESULTS)
+    load = measured["load"].data
+    for run in (*load["overload"], *load["runs"], measured["profile"].data):
+        run["report"] |= {"audit": {"holds": True}, "by_kind": {"private": 1}, "memory": [sample]}
+    measured["soak"] = copy.deepcopy(measured["load"])  # its section shows the memory
+
+    command.publish(measured, tmp_path, tmp_path)
+
+    published = records.load(tmp_path / "results")
+    assert published == RESULTS | {"soak": measured["soak"]}
+    assert page.render(published) == (tmp_path / "README.md").read_text("utf-8")
 
 
 def test_cpu_shares_leave_out_the_backlog_that_is_answered_after_the_run():
