@@ -52,7 +52,7 @@ def section(data: Raw) -> str:
         f"The [other bot](baseline/drivers/aiogram_bot.py) uses aiogram {data['aiogram']} and uvloop, keeps its games "
         "in memory, and sends one message per guess.\n"
         "Ours is `codemojex up` with its defaults, on SQLite; its CPU time and memory include Valkey. "
-        f"Each result is the median of {plan['rounds']} rounds.",
+        f"Each result is the median of {plan['rounds']} rounds, and each ratio is [computed within a round](#method).",
         table(("", OURS, AIOGRAM, "Ratio"), rows),
         f"In the quiet run, {plan['quiet_players']} players type {plan['quiet_rate']} guesses/s for "
         f"{plan['quiet_s']} s, with Telegram {latency_ms} ms away. Latency cannot fall below that round trip.\n"

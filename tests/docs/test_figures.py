@@ -31,6 +31,7 @@ COMPARISONS = [
     ("is faster than django-tasks-db and django-tasks-rq", "everyday", "enqueue drain", DJANGOS, DJANGO_PEERS),
     ("hosted server | dramatiq", "distant", "drain busy", ["dramatiq"], [DJANGO]),
     ("huey at tasks that wait", "distant", "busy", ["huey"], [DJANGO]),
+    ("pickup | huey, Celery |", "distant", "pickup_ms", [DJANGO], ["huey", "Celery"]),
     ("tasks on loopback | mayu |", "everyday", "drain", ["mayu"], [APP]),
     ("job | PgQueuer, procrastinate, Oban |", "transactions", "pickup_ms", [OUTBOX], POSTGRES_PEERS),
     ("transaction | Oban |", "transactions", "enqueue", ["Oban"], [OUTBOX]),
