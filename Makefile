@@ -96,7 +96,7 @@ test-all: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) $(if $(NAMED),
 UV := $(BIN)/uv --quiet
 PINS_TEST := tests/security/test_dependencies.py::test_installed_packages_match_the_pins
 
-test-lowest: $(VENV)/tests ## Run the quick tests and flows on the lowest dependency versions that pyproject.toml allows.
+test-lowest: $(VENV)/tests previous-release ## Run the quick tests and flows on the lowest dependency versions that pyproject.toml allows.
 	@$(UV) venv --clear --python $(or $(WITH),$(BIN)/python) build/$@
 	@$(UV) pip install --python build/$@ --resolution lowest-direct -r pyproject.toml --all-extras -e .
 	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) --deselect $(PINS_TEST) $(ARGS)
@@ -110,7 +110,7 @@ test-lowest-emq: $(VENV)/tests ## Run emq's tests on the lowest dependency versi
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e . --override build/$@/floors.txt
 	@build/$@/bin/python $(call TESTS_MARKED,not whole_system) -p tests.support.old_libraries $(if $(NAMED),,tests/emq) $(ARGS)
 
-test-python: $(VENV)/tests ## Run the quick tests and flows on the newest supported Python, or WITH=VERSION or the path of an interpreter.
+test-python: $(VENV)/tests previous-release ## Run the quick tests and flows on the newest supported Python, or WITH=VERSION or the path of an interpreter.
 	@$(UV) venv --clear --python $(or $(WITH),$(lastword $(SUPPORTED_PYTHONS))) build/$@
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
 	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) $(ARGS)
@@ -121,7 +121,7 @@ test-django: $(VENV)/tests ## Run emq's Django tests on Django 6, with Python 3.
 	@$(UV) pip install --python build/$@ "django>=6,<7"
 	@build/$@/bin/python -m pytest tests/emq/django $(ARGS)
 
-coverage: $(VENV)/tests ## Measure the coverage of the quick tests and flows, and write build/coverage/html/index.html.
+coverage: $(VENV)/tests previous-release ## Measure the coverage of the quick tests and flows, and write build/coverage/html/index.html.
 	@$(UV) venv --clear --python $(BIN)/python build/$@
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt "pytest-cov>=7,<8" -e .
 	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) --cov --cov-report term:skip-covered --cov-report html $(ARGS)

@@ -69,7 +69,9 @@ RELEASES = {"0.7.0": releases.VERSION_0_7, "working tree": releases.NEW}
 
 
 def run(release, program, url, folder):
-    releases.require(release)
+    # These programs need only emq's source. `require` also wants the pinned build tools, which test-lowest lacks.
+    if not release.root.is_dir():
+        releases.require(release)
     (folder / "program.py").write_text(program)
     path = os.pathsep.join([str(release.root), os.environ.get("PYTHONPATH", "")])
     done = subprocess.run(
