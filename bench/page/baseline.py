@@ -62,5 +62,7 @@ def section(data: Raw) -> str:
         f"At {latency_ms} ms, Telegram delivers at most {_POLL_SIZE * 1000 / latency_ms:,.0f} updates/s, "
         "and fewer to a bot that commits them first; "
         "see [Throughput limits](../docs/operating/scale.md#throughput-limits).",
+        f"The idle rows cover {plan['idle_s']} s, from {plan['settle_s']} s after the start. That includes our bot's "
+        "first health check, so they overstate its cost over a longer time.",
         _AIOGRAM_NOTES,
     )
