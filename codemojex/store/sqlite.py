@@ -36,6 +36,9 @@ WAL_SIZE_LIMIT_BYTES = 8 * 1024 * 1024  # the write-ahead log is checkpointed wh
 
 _BUSY_CODES = frozenset({sqlite3.SQLITE_BUSY, sqlite3.SQLITE_BUSY_RECOVERY})
 _POLL_INTERVAL_S = 0.001
+_BYTES_PER_INSTRUCTION = (
+    256  # a generous estimate of what VACUUM writes for each step of SQLite's virtual machine
+)
 
 
 class Dialect(SQLiteDialect_pysqlite):
@@ -94,6 +97,7 @@ _PRAGMAS = (
     "PRAGMA wal_autocheckpoint = 0",  # the `wal` module runs the checkpoints instead
     f"PRAGMA journal_size_limit = {WAL_SIZE_LIMIT_BYTES}",
     "PRAGMA temp_store = MEMORY",  # otherwise pages changed after a savepoint are copied to a file
+    "PRAGMA secure_delete = ON",  # only some builds of SQLite overwrite a forgotten player's rows by default
 )
 
 
@@ -117,29 +121,67 @@ def prepare(connection: Any, _record: object, *, busy_ms: int = 0) -> None:
 
 
 def copy(source: str, target: str, *, reserve_bytes: int = disk_space.RESERVE_BYTES) -> None:
-    """Copy the database at ``source``, which may be in use, to a plain file at ``target``.
+    """Copy one snapshot of the database at ``source``, which may be in use, to a missing or empty file at ``target``.
+
+    The copy is rebuilt from the rows, because unused parts of pages can hold deleted data even with `secure_delete`.
+    A damaged database is copied page by page instead, because rebuilding could drop rows and hide the damage.
 
     Raises:
         OSError: the target cannot be written, or it would leave less than ``reserve_bytes`` free.
     """
-    with contextlib.closing(sqlite3.connect(source)) as source_connection:
-        # Hold one snapshot throughout. Otherwise the copy would start again after every write of the game.
-        source_connection.execute("BEGIN")
-        ((page_count, page_size),) = source_connection.execute(
-            "SELECT * FROM pragma_page_count, pragma_page_size"
-        )
+    file = Path(target).absolute()
+    with contextlib.closing(sqlite3.connect(source)) as connection:
+        ((page_count, page_size),) = connection.execute("SELECT * FROM pragma_page_count, pragma_page_size")
 
-        def require_space(pages_left: int) -> None:
-            disk_space.require_space(Path(target).parent, pages_left * page_size, reserve_bytes)
-
-        require_space(page_count)
-        with writing_to(target), contextlib.closing(sqlite3.connect(target)) as target_connection:
-            source_connection.backup(
-                target_connection,
-                pages=disk_space.STEP_BYTES // page_size,
-                progress=lambda _status, pages_left, _total: require_space(pages_left),
+        def require_space(*_progress: int) -> None:
+            written_bytes = file.stat().st_size if file.exists() else 0
+            disk_space.require_space(
+                file.parent, max(page_count * page_size - written_bytes, 0), reserve_bytes
             )
-            target_connection.execute("PRAGMA journal_mode = DELETE")
+
+        require_space()
+        is_intact = _is_intact(connection)
+        with writing_to(target):
+            if is_intact:
+                _rebuild(connection, file, require_space)
+                return
+            # Hold one snapshot throughout. Otherwise the copy would start again after every write of the game.
+            connection.executescript("BEGIN; PRAGMA schema_version")
+            with contextlib.closing(sqlite3.connect(file)) as target_connection:
+                connection.backup(
+                    target_connection, pages=disk_space.STEP_BYTES // page_size, progress=require_space
+                )
+                target_connection.execute("PRAGMA journal_mode = DELETE")
+
+
+def _is_intact(connection: sqlite3.Connection) -> bool:
+    try:
+        return connection.execute("PRAGMA quick_check(1)").fetchall() == [("ok",)]
+    except (sqlite3.DatabaseError, UnicodeDecodeError):  # SQLite's message may quote corrupt bytes
+        return False
+
+
+def _rebuild(connection: sqlite3.Connection, file: Path, check: Callable[[], None]) -> None:
+    """Write a database's rows to ``file`` and sync it. Call ``check`` at intervals, and stop if it raises."""
+    errors: list[BaseException] = []
+
+    def should_stop() -> bool:
+        try:
+            check()
+        except BaseException as error:  # the driver would discard it
+            errors.append(error)
+        return bool(errors)
+
+    connection.set_progress_handler(should_stop, disk_space.STEP_BYTES // _BYTES_PER_INSTRUCTION)
+    try:
+        connection.execute("VACUUM INTO CAST(? AS TEXT)", [os.fsencode(file)])  # a path need not be UTF-8
+    except sqlite3.OperationalError as error:
+        if error.sqlite_errorcode != sqlite3.SQLITE_INTERRUPT:
+            raise
+        # Python raises a pending Ctrl-C on entering `should_stop`, before that function can catch it.
+        raise errors[0] if errors else KeyboardInterrupt from None
+    with file.open("rb") as stream:  # older versions of SQLite do not sync the file
+        os.fsync(stream.fileno())
 
 
 @contextlib.contextmanager

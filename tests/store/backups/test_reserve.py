@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import itertools
 import os
 import shutil
@@ -57,6 +58,27 @@ def test_sqlite_backup_needs_exactly_the_databases_size(sqlite_url, file, disk, 
     assert file.exists() == (not missing_bytes)
 
 
+@pytest.mark.parametrize("error", [None, errno.ENOSYS, errno.ENOTSUP])
+def test_backup_is_written_to_a_mount_that_reports_no_size(database_url, file, monkeypatch, error):
+    def statvfs(_):
+        if error:
+            raise OSError(error, os.strerror(error))
+        return os.statvfs_result((4_096, 4_096, 0, 0, 0, 0, 0, 0, 0, 255))
+
+    monkeypatch.setattr(os, "statvfs", statvfs)
+
+    assert backups.back_up(database_url, file).size_bytes
+
+
+def test_a_disk_with_no_free_block_is_full_and_a_missing_folder_is_an_error(tmp_path, monkeypatch):
+    with pytest.raises(FileNotFoundError):
+        disk_space.require_space(tmp_path / "missing")
+
+    monkeypatch.setattr(os, "statvfs", lambda _: os.statvfs_result((4_096, 4_096, 9, 0, 0, 0, 0, 0, 0, 255)))
+    with pytest.raises(OSError, match="0 MB free"):
+        disk_space.require_space(tmp_path)
+
+
 @pytest.mark.parametrize("has_pg_dump", [True, False])
 def test_backup_stops_if_the_disk_fills_meanwhile_and_keeps_the_earlier_file(
     database_url, file, disk, monkeypatch, has_pg_dump
@@ -92,8 +114,9 @@ def test_sqlite_copy_is_one_snapshot_although_the_game_writes_between_its_steps(
     before, path, checks = contents(sqlite_url), sqlite_url.removeprefix("sqlite:///"), itertools.count()
 
     def write(*_):
-        with closing(sqlite3.connect(path)) as game, game:
-            game.execute("UPDATE players SET first_name = ?", [str(next(checks))])
+        if number := next(checks):  # the first check precedes the snapshot
+            with closing(sqlite3.connect(path)) as game, game:
+                game.execute("UPDATE players SET first_name = ?", [str(number)])
 
     monkeypatch.setattr(disk_space, "STEP_BYTES", 2**16)
     monkeypatch.setattr(disk_space, "require_space", write)
