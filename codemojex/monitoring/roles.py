@@ -11,7 +11,7 @@ from sqlalchemy import Connection, exists, select
 
 from codemojex.store import heartbeats
 from codemojex.store.clock import database_time
-from codemojex.store.heartbeats import Heartbeat, ProcessState, Role, is_recent
+from codemojex.store.heartbeats import Heartbeat, ProcessState, Role, is_recent, release_number
 from codemojex.store.schema import guesses, notices, updates
 from emq.monitoring.display import format_age, format_count
 
@@ -88,7 +88,8 @@ class RoleStatus:
         if self.state is RoleState.STALLED:
             parts.append(self.live[0].reason)
         if self.latest:
-            versions = " and ".join(sorted({process.version for process in self.live or [self.latest]}))
+            reported_versions = {process.version for process in self.live or [self.latest]}
+            versions = " and ".join(sorted(reported_versions, key=release_number))
             count = f"{format_count(len(self.live), 'instance')}, " if self.live else ""
             parts.append(f"{count}version {versions}, last seen {self.last_seen(self.latest)}")
         elif self.failed:

@@ -32,6 +32,16 @@ async def states_after(store: Store, *rows: Heartbeat) -> dict[str, str]:
 
 
 @on_sqlite
+async def test_a_roles_summary_lists_its_versions_from_oldest_to_newest(store):
+    rows = [replace(heartbeat("worker", pid=minor), version=f"0.{minor}.0") for minor in (10, 9)]
+    await store.transact(lambda tx: heartbeats.record(tx, rows))
+
+    [worker] = (status for status in await store.read(read_roles) if status.role == Role.WORKER)
+
+    assert re.findall(r"\d+\.\d+\.\d+", worker.summary) == ["0.9.0", "0.10.0"]
+
+
+@on_sqlite
 @pytest.mark.parametrize(
     ("reports", "expected"),
     [
