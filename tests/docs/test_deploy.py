@@ -156,3 +156,8 @@ def test_backups_go_to_a_volume_that_the_image_user_can_write():
     assert {"name": "backups", "mountPath": "/backups"} in container["volumeMounts"]
     assert pod["volumes"][0]["persistentVolumeClaim"]["claimName"] == claim["metadata"]["name"]
     assert is_command(container["command"][-1].partition("codemojex ")[2].split())
+
+
+def test_the_guide_creates_each_role_once():
+    roles = re.findall(r"CREATE ROLE (\w+)", (DEPLOY.parent / "docs/operating/deploy.md").read_text("utf-8"))
+    assert len(set(roles)) == len(roles) == 2

@@ -33,7 +33,7 @@ def role_url(own_postgres_url: str) -> Iterator[str]:
     """The database's URL, for the role from the guide under a unique name."""
     role, url = f"t_{uuid.uuid4().hex}", make_url(own_postgres_url)
     with psycopg.connect(conninfo(url), autocommit=True) as owner:
-        for statement in filter(str.strip, ROLE.replace("codemojex", role).split(";")):
+        for statement in filter(str.strip, ROLE.replace("codemojex_app", role).split(";")):
             owner.execute(statement.encode())
         yield url.set(username=role, password="PASSWORD").render_as_string(hide_password=False)
         owner.execute(f"DROP OWNED BY {role}".encode())

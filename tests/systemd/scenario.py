@@ -13,6 +13,7 @@ from codemojex.store import revision
 from tests.support.releases import BEFORE_MIGRATION
 from tests.support.waiting import until
 from tests.systemd.image import ROOT, Image
+from tests.systemd.postgres import tls_server
 from tests.systemd.server import DOMAIN, Server
 
 _OLD_SCHEMA, _NEW_SCHEMA = revision.RELEASE_REVISIONS[BEFORE_MIGRATION.version], revision.head()
@@ -58,6 +59,7 @@ class Scenario:
             self.move_to_a_new_server,
             self.lose_the_database,
             self.undo,
+            self.move_to_postgresql_with_tls,
         ]
 
     async def deploy_the_previous_release(self) -> None:
@@ -241,8 +243,26 @@ class Scenario:
             "sudo sed -i '/^# BEGIN codemojex/,/^# END codemojex/d' /etc/caddy/Caddyfile; sudo systemctl reload caddy"
         )
         assert "restarting" not in await server.run("codemojex doctor", status=None)
-        await server.run("nohup codemojex up > up.log 2>&1 &")
+        await server.run("nohup codemojex up > up.log 2>&1 & echo $! > up.pid")
         await self._guess_in_the_open_game()
+
+    async def move_to_postgresql_with_tls(self) -> None:
+        """The authority's certificate and the client's key are private files beside the settings."""
+        server = self.server
+        await server.run("kill $(cat up.pid); while kill -0 $(cat up.pid) 2>/dev/null; do sleep 0.2; done")
+        with tls_server() as (address, files):
+            for name, text in files.items():
+                await server.run(f"umask 077; echo '{text}' > {name}")
+            options = "sslmode=verify-full&sslrootcert=ca.pem&sslcert=client.crt&sslkey=$PWD/client.key"
+            await server.run(
+                f'url="{address}?{options}"; codemojex db copy "$url"; echo "DATABASE_URL=$url" >> .env\n'
+                "codemojex deploy --yes"
+            )
+
+            await self._guess()
+            assert json.loads(await server.run("codemojex stats --json"))["guesses"] == self._guess_count
+            await self._doctor_says("ok     service: codemojex.service is running", "PostgreSQL")
+            await server.run("sudo systemctl stop codemojex")
 
     @property
     def _init_command(self) -> str:
@@ -286,14 +306,17 @@ class Scenario:
         await self._guess_in_the_open_game()
         assert (await self.server.running_build(), self._schema) == (build, schema)
 
-    async def _guess_in_the_open_game(self) -> None:
-        """Check that a guess in the game from before this step is answered, and that no earlier guess was lost."""
+    async def _guess(self) -> None:
         guess = "".join(next(self._guesses))
         last_id = (await self._player.send(guess)).message_id  # an earlier message may reveal the same code
         await self._player.wait_for(
             lambda each: each.message_id > last_id and guess in each.text, timeout_s=240
         )
         self._guess_count += 1
+
+    async def _guess_in_the_open_game(self) -> None:
+        """Check that a guess in the game from before this step is answered, and that no earlier guess was lost."""
+        await self._guess()
         games = self.server.query("SELECT game_id FROM guesses ORDER BY id")
         assert (len(games), games[-1][0]) == (self._guess_count, self._open_game), games
         await self._open_a_game()

@@ -121,6 +121,9 @@ def make_plan(
             )
 
     sandbox = design_sandbox(file, settings, switch.target)
+    # The operator's own changes to the unit may remove an obstacle, and nothing may delay a rollback.
+    if sandbox.obstacles and not (rollback or machine.locate(Path(f"{unit_path(service)}.d")).exists()):
+        raise CommandError("\n".join(sandbox.obstacles))
     unit_text = render_unit(bot_id, file.path, sandbox, switch.target, switch.previous)
     fallback_unit = old_unit or None
     if (fallback := switch.fallback) and read_builds(old_unit).previous == fallback.python:
@@ -131,7 +134,7 @@ def make_plan(
     # A folder that has disappeared is probably on a disk that is not mounted. A new one would be on the wrong disk.
     lost_folders = [folder for folder in missing_folders if writes_to(old_unit, folder)]
     new_folders = [folder for folder in missing_folders if folder not in lost_folders]
-    notes = list(_notes(machine, settings, domain, manual_units, lost_folders))
+    notes = [*sandbox.obstacles, *_notes(machine, settings, domain, manual_units, lost_folders)]
     if schema and schema > switch.target.revision and not rollback:
         notes.append(
             f"A newer build has migrated the database to revision {schema}, so backups and restores may fail. "
