@@ -18,6 +18,28 @@ _PASSWORD_PATTERNS = (
     re.compile(r"[?&][a-z_]*password=([^&#]+)", re.IGNORECASE),
 )
 
+# A password such as `codemojex` also occurs throughout the program's own text. Hiding it there would garble the advice
+# and give the password away. A secret that is part of these names is therefore hidden only where a credential belongs.
+_PUBLIC_NAMES = (
+    "codemojex emq postgresql sqlite redis valkey telegram bot game database localhost password secret"
+)
+_MAX_PUBLIC_LENGTH = (
+    2  # a secret of this length is part of too many words and numbers, and is treated likewise
+)
+_CREDENTIAL_PATTERN = re.compile(
+    r"""
+    (?: (?::|%3A) (?=\w+(?:@|%40))                              # in a URL
+      | (?:password|secret|token) [\\'"]* (?:[=:]|%3D) [ \\'"]*   # in an option or a mapping
+      | \bBearer[ ]
+    ) (?P<value>[a-z0-9]+)
+    | \bAUTH\b (?:[\\',]+[ ]with[ ]args[ ]beginning[ ]with:)?   # in a command that the queue server quotes
+      (?P<arguments> (?:[ ,\\'"]+[\w.-]+){1,2})
+    """,
+    re.IGNORECASE | re.VERBOSE,
+)
+_COMMAND_PATTERN = re.compile(r"(`codemojex(?: [a-z]+\b)+)")
+_PLACEHOLDER = "[secret]"
+
 
 class Redactor(logging.Formatter):
     """Wraps a formatter and redacts known secrets from its output, including tracebacks."""
@@ -33,9 +55,25 @@ class Redactor(logging.Formatter):
 
 def redact_secrets(text: str, secrets: Iterable[str]) -> str:
     """Return ``text`` with the secrets redacted, including their URL-encoded, JSON-escaped and repr forms."""
-    for encoded_secret in _encoded_forms(tuple(secrets)):
-        text = text.replace(encoded_secret, "[secret]")
-    return text
+    public_words = []
+    for form in _encoded_forms(tuple(secrets)):
+        if form not in text:
+            continue
+        if form.isascii() and form.isalnum() and (len(form) <= _MAX_PUBLIC_LENGTH or form in _PUBLIC_NAMES):
+            public_words.append(form)
+        elif form.isalpha() and form.islower():  # it may be a word of an advised command, such as `upgrade`
+            parts = _COMMAND_PATTERN.split(text)
+            parts[::2] = [part.replace(form, _PLACEHOLDER) for part in parts[::2]]
+            text = "".join(parts)
+        else:
+            text = text.replace(form, _PLACEHOLDER)
+    return _CREDENTIAL_PATTERN.sub(partial(_redact_words, public_words), text) if public_words else text
+
+
+def _redact_words(words: list[str], credential: re.Match[str]) -> str:
+    value = credential["value"] or credential["arguments"]
+    redacted_value = re.sub(r"\w+", lambda word: _PLACEHOLDER if word[0] in words else word[0], value)
+    return credential[0].removesuffix(value) + redacted_value
 
 
 @cache

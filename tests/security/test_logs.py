@@ -13,7 +13,7 @@ import structlog
 
 from codemojex.config.settings import read_settings
 from codemojex.telemetry.logs import start_logs
-from codemojex.telemetry.redaction import collect_secrets
+from codemojex.telemetry.redaction import collect_secrets, redact_secrets
 from tests.support.commands import restoring_process_state
 
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"
@@ -137,3 +137,56 @@ def test_json_lines_carry_the_event_key_of_structlog_and_stdlib_events():
         ("first", "game.first"),
         ("second", "emq.second"),
     ]
+
+
+ADVICE = (
+    "The database at postgresql://codemojex:***@localhost/codemojex is too old; run `codemojex db upgrade`. "
+    'password authentication failed for user "codemojex"; /var/lib/codemojex/emq.sock; Redis 7.2'
+)
+
+
+@pytest.mark.parametrize("password", ["codemojex", "code", "postgres", "password", "db", "a", "7", "upgrade"])
+def test_a_password_that_is_part_of_the_programs_own_text_leaves_advice_readable(password):
+    secrets = collect_secrets(
+        _settings(database_url=f"postgresql://codemojex:{password}@localhost/codemojex")
+    )
+
+    assert redact_secrets(ADVICE, secrets) == ADVICE
+
+
+@pytest.mark.parametrize("password", ["codemojex", "password", "secret", "a", "upgrade", "sunshine"])
+@pytest.mark.parametrize(
+    "text",
+    [
+        "postgresql://me:{}@localhost/x",
+        "redis://:{}@localhost",
+        "next=redis%3A%2F%2F%3A{}%40localhost",
+        "?user=me&sslpassword={}&port=1",
+        "host=db password='{}' port=1",
+        "PGPASSWORD={}",
+        "{{'password': '{}'}}",
+        '"{{\\"password\\": \\"{}\\"}}"',
+        "/?token={}",
+        "Authorization: Bearer {}",
+        "unknown command 'AUTH', with args beginning with: '{}' ",
+        "unknown command 'HELLO', with args beginning with: '3' 'AUTH' 'me' '{}' ",
+        "`codemojex db copy postgresql://me:{}@localhost/x`",
+    ],
+)
+def test_any_password_is_redacted_where_a_credential_belongs(text, password):
+    assert redact_secrets(text.format(password), [password]) == text.format("[secret]")
+
+
+@pytest.mark.parametrize("password", ["sunshine", "upgrade", "x9z", "codemojex1", "my-codemojex", "a!"])
+def test_any_other_password_is_redacted_even_inside_a_word(password):
+    text = f"run `codemojex doctor`: bad{password}here"
+
+    assert redact_secrets(text, [password]) == "run `codemojex doctor`: bad[secret]here"
+
+
+def test_a_secret_is_redacted_although_it_begins_like_a_command_or_a_public_password():
+    secrets = ["codemojex", "hush", "hush-1", "codemojex-2"]
+
+    assert (
+        redact_secrets("`codemojex hush-1` me:codemojex-2@", secrets) == "`codemojex [secret]` me:[secret]@"
+    )
