@@ -56,6 +56,12 @@ def response_timeout(*, long: bool) -> Iterator[None]:
         _timeout_s.reset(token)
 
 
+# A server or role may default to other output formats. The driver cannot parse those of times, and floats would be
+# rounded.
+_FORMATS = ("DateStyle = ISO", "IntervalStyle = postgres", "extra_float_digits = 1")
+_FORMATS_SQL = "; ".join(f"SET {setting}" for setting in _FORMATS)
+_LOCAL_FORMATS_SQL = "; ".join(f"SET LOCAL {setting}" for setting in _FORMATS)
+
 # The timeouts bound how long locks are waited for and kept. Without them, a paused or disconnected process would
 # block every worker that needs its rows. Commits wait for the disk even if the server's default says otherwise, because
 # Telegram forgets an update once it is acknowledged. Only DATABASE_URL can turn that off, as the tests do.
@@ -65,7 +71,7 @@ SELECT set_config('idle_in_transaction_session_timeout', '{IDLE_TIMEOUT_MS}', {{
        (SELECT set_config(name, 'on', {{local}}) FROM pg_settings
         WHERE name = 'synchronous_commit' AND setting = 'off' AND source <> 'client')
 """  # noqa: S608 (only constants are interpolated)
-_LOCAL_SETTINGS_SQL = _SETTINGS_SQL.format(local="true")
+_LOCAL_SETTINGS_SQL = f"{_SETTINGS_SQL.format(local='true')}; {_LOCAL_FORMATS_SQL}"
 
 # A typical transaction reads a few recent rows by their keys, so one query plan suits every call. With its default
 # settings, PostgreSQL would replan the query for a small batch on each call, which takes longer than running it, and
@@ -104,7 +110,18 @@ def require_unicode(engine: Engine) -> Engine:
 
     # This must precede SQLAlchemy's own first query, which fails with a TypeError on SQL_ASCII.
     event.listen(engine, "connect", check, insert=True)
+    if not engine.dialect.is_async:  # the store's engine sets the formats in `prepare` and `begin`
+        event.listen(engine, "before_cursor_execute", _set_formats)
     return engine
+
+
+def _set_formats(connection: Connection, _cursor: object, statement: str, *_: object) -> None:
+    """Set the output formats before a transaction's first statement, and again after a restore has reset them."""
+    driver: Any = connection.connection.driver_connection
+    is_first = driver.info.transaction_status.name == "IDLE"
+    is_iso = (driver.info.parameter_status("DateStyle") or "ISO").startswith("ISO")
+    if (is_first or not is_iso) and not driver.autocommit and statement != _LOCAL_FORMATS_SQL:
+        connection.exec_driver_sql(_LOCAL_FORMATS_SQL)
 
 
 def prepare(connection: Any, record: Any) -> None:
@@ -118,7 +135,7 @@ def prepare(connection: Any, record: Any) -> None:
     try:
         cursor.execute("SELECT pg_backend_pid()")
         if cursor.fetchone()[0] == driver.info.backend_pid:
-            cursor.execute(f"{_SETTINGS_SQL.format(local='false')}; {_SET_PLANNER_SQL}")
+            cursor.execute(f"{_SETTINGS_SQL.format(local='false')}; {_FORMATS_SQL}; {_SET_PLANNER_SQL}")
             driver.prepare_threshold, driver.prepared_max = 1, _MAX_PREPARED_STATEMENTS
             record.info[_PLANNED_AT_KEY] = time.monotonic()
         else:
@@ -144,7 +161,7 @@ def begin(connection: Connection, *, writes: bool, long: bool, durable: bool) ->
     if should_replan:
         info[_PLANNED_AT_KEY] = now
     connection.exec_driver_sql(
-        ("BEGIN" if writes else "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
+        f"BEGIN ISOLATION LEVEL {'READ COMMITTED' if writes else 'REPEATABLE READ READ ONLY'}"
         + (f"; {_LOCAL_SETTINGS_SQL}" if is_pooled else f"; {_RESET_PLANNER_SQL}" if long else "")
         + ("; DISCARD PLANS" if should_replan else "")
         + ("" if durable else "; SET LOCAL synchronous_commit = off")
