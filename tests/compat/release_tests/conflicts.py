@@ -143,7 +143,7 @@ DJANGO_PROJECT_CONFLICTS = {
 
 # The lines of the previous release's game flows that may fail, as {reason: {file: [line]}}. List a line only
 # if it checks wording, the absence of a new button, an internal name, or a result that the changelog corrects.
-OUTDATED_LINES = {"74df03b": {}}
+OUTDATED_LINES = {"1fb591d": {}}
 
 
 def reason_for(release, test):

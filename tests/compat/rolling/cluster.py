@@ -73,9 +73,6 @@ class Cluster:
             listeners["MINIAPP_LISTEN"] = f"127.0.0.1:{self.miniapp.ports[slot]}"
             listeners["WEBHOOK_LISTEN"] = f"127.0.0.1:{self.webhook.ports[slot]}"
         process = self.running[slot] = self._start(release, words, **listeners)
-        if release is OLD and any(each.launcher.release is NEW for each in self.running.values()):
-            # It may find notices from before its first heartbeat. They must still arrive.
-            process.tolerated_errors.add("notice.render_failed")
         await process.until_logged(
             "webhook.set" if slot in BOTS and self.setup.webhook else "process.running"
         )

@@ -14,11 +14,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from tests.support.releases import OLD, Release
+from tests.support.releases import Release
 from tests.support.waiting import until
 
 _FORK_SERVER = Path(__file__).with_name("fork_server.py")
-_NEW_NOTICE_KINDS = {"friend_report"}  # those that the previous release cannot render
 
 
 class Launcher:
@@ -70,7 +69,6 @@ class Process:
     words: Sequence[str]
     pid: int
     log: Path
-    tolerated_errors: set[str] = field(default_factory=set)
     _code: int | None = None
     _events: list[dict[str, Any]] = field(default_factory=list)
     _parsed_bytes: int = 0
@@ -102,20 +100,7 @@ class Process:
         return self._events
 
     def errors(self) -> list[dict[str, Any]]:
-        errors = (event for event in self.events() if event.get("level") in ("error", "critical"))
-        return [
-            event
-            for event in errors
-            if event.get("event_key") not in self.tolerated_errors and not self._skips_newer_notice(event)
-        ]
-
-    def _skips_newer_notice(self, event: dict[str, Any]) -> bool:
-        """Return whether the old release left a new kind of notice to the sweep. An activity waits for its arrival."""
-        return (
-            self.launcher.release is OLD
-            and event.get("event_key") == "notice.render_failed"
-            and event.get("kind") in _NEW_NOTICE_KINDS
-        )
+        return [event for event in self.events() if event.get("level") in ("error", "critical")]
 
     def send(self, number: signal.Signals) -> None:
         if self.code is None:

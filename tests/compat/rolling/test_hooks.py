@@ -75,12 +75,14 @@ async def test_a_worker_of_0_7_0_runs_marked_jobs_and_leaves_the_records_alone(w
     assert (await first.result(), await routed.result(), await dying.status()) == (1, 3, "dead")
 
 
+# Every worker of 0.8.0 enqueues hooks. From 0.9.0, only an app's worker does.
+@pytest.mark.parametrize("old", [releases.OLD, releases.VERSION_0_8], ids=lambda release: release.version)
 @pytest.mark.parametrize("handler", ["jobs:app", "jobs:wrapper"])
-async def test_each_death_has_one_hook_beside_a_worker_of_the_previous_release(work, handler):
+async def test_each_death_has_one_hook_beside_a_worker_of_an_earlier_release(work, handler, old):
     await app.aenqueue_many([divide.prepare(number) for number in range(1_000)])
 
     await asyncio.gather(
-        work(releases.OLD, "jobs:app", "default"), work(releases.NEW, handler, "default", "--concurrency=2")
+        work(old, "jobs:app", "default"), work(releases.NEW, handler, "default", "--concurrency=2")
     )
 
     assert await work(releases.NEW, "jobs:app", "hooks") == [*range(0, 1_000, 2)]
