@@ -1,4 +1,4 @@
-"""An operator can find out why a tap got no answer."""
+"""An operator can find out why a tap or a message got no answer."""
 
 from __future__ import annotations
 
@@ -9,12 +9,15 @@ from datetime import timedelta
 import pytest
 from structlog.testing import capture_logs
 
+from codemojex.bot.router import UpdateOutcome
 from codemojex.play.outbox.addressees import for_chats, mark_chat_unreachable
 from codemojex.store import schema
 from tests.docs.manual import ROOT
 from tests.support.intake import ADA, FRUIT, IntakeHarness
 from tests.support.log_events import events
 from tests.support.statements import rows
+
+PAGE = (ROOT / "docs/operating/troubleshoot.md").read_text("utf-8")
 
 
 async def flood(store, chat):
@@ -27,17 +30,41 @@ async def flood(store, chat):
     return harness
 
 
+async def run_the_pages_query(store):
+    query = re.search(r"```sql\n(SELECT .*? FROM updates.*?);", PAGE, re.DOTALL)[1]
+    return await store.read(lambda tx: tx.exec_driver_sql(query.replace("123456789", str(ADA))).all())
+
+
 async def test_troubleshooting_query_finds_a_private_chats_refused_taps(store):
     await flood(store, ADA)
-    page = (ROOT / "docs/operating/troubleshoot.md").read_text("utf-8")
-    query = re.search(r"```sql\n(SELECT .*? FROM updates.*?);", page, re.DOTALL)[1].replace(
-        "123456789", str(ADA)
-    )
 
-    latest, *_ = await store.read(lambda tx: tx.exec_driver_sql(query).all())
+    latest, *_ = await run_the_pages_query(store)
 
     assert (latest.kind, latest.outcome) == ("callback_query", "refused")
-    assert f"`{latest.reason}`" in page
+    assert f"`{latest.reason}`" in PAGE
+
+
+def test_troubleshooting_page_explains_every_outcome():
+    table = PAGE.partition("| Outcome | Reason |")[2].partition("\n\n")[0]
+
+    assert set(re.findall(r"^\| `(\w+)` \|", table, re.MULTILINE)) == set(UpdateOutcome)
+
+
+async def test_troubleshooting_page_accounts_for_a_die_an_edit_and_a_duplicate(harness, caplog):
+    caplog.set_level(logging.DEBUG)
+    die, guess = harness.message(ADA, "", dice={"emoji": "🎲", "value": 3}), harness.message(ADA, "🍎🍌🍇🍓")
+    del die["message"]["text"]
+    edit = {"update_id": guess["update_id"], "edited_message": guess["message"] | {"edit_date": 1}}
+
+    with capture_logs() as lines:
+        for raw in (die, die, edit):
+            await harness.take(raw)
+
+    assert [row.outcome for row in await run_the_pages_query(harness.store)] == ["ignored"]
+    logged = [(line["chat"], line["outcome"]) for line in events(lines, "update.committed")]
+    assert logged == [(ADA, "ignored"), (ADA, "duplicate"), (ADA, "handled")]
+    [kind] = [row.kind for row in await rows(harness.store, schema.updates) if row.chat_id is None]
+    assert f"`{kind}`" in PAGE
 
 
 @pytest.mark.parametrize("chat", [ADA, FRUIT])
