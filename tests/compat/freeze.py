@@ -14,7 +14,7 @@ import tempfile
 from pathlib import Path
 
 from tests.compat.data.record import record as record_data
-from tests.compat.frozen import FOLDER, SEAL, append_interface
+from tests.compat.frozen import FOLDER, SEAL, WITH_FRAGMENTS, append_interface, programs
 from tests.support.releases import git
 
 CODE_BLOCK = re.compile(r"^```(?:python|sh|toml)\n.*?^```\n", re.DOTALL | re.MULTILINE)
@@ -73,11 +73,13 @@ def record_interface(python, target):
 
 
 def record_programs(source, target):
-    """Keep the code blocks of every page that shows an emq program or a game flow."""
+    """Keep the code blocks of every page that shows an emq program or a game flow, unless they are already frozen."""
+    # The pages with fragments are run in another way, so a copy among them would not get the same test.
+    already_frozen = {text for name, text in programs().items() if not name.startswith(WITH_FRAGMENTS)}
     target.mkdir(parents=True)
     for page in (source / "README.md", *source.glob("docs/**/*.md"), *source.glob("packaging/*/*.md")):
         blocks = "\n".join(CODE_BLOCK.findall(page.read_text("utf-8")))
-        if "\nimport emq\n" in blocks or "(game):\n" in blocks:
+        if ("\nimport emq\n" in blocks or "(game):\n" in blocks) and blocks not in already_frozen:
             (target / "-".join(page.relative_to(source).parts)).write_text(blocks, "utf-8")
 
 

@@ -14,6 +14,9 @@ INTERFACE = FOLDER / "interface.txt"
 SEAL = "COMMIT"
 """The file that names a release's commit. Once it is committed, the files beside it must never change."""
 
+WITH_FRAGMENTS = ("80f80da", "2272a5b", "71dd5f3", "e6a0543", "a21040f")
+"""The releases whose pages mix programs with fragments, and start no lasting worker."""
+
 
 def _read_sections(file):
     sections = {}
@@ -61,6 +64,15 @@ def missing(offered, *probes):
         for line in added_by(release, probe)
         if line not in offered
     ]
+
+
+def programs():
+    """Return the code blocks of each frozen page, by ``release/page``.
+
+    From 0.9.0, a release has only the pages whose code blocks were new or had changed.
+    """
+    pages = sorted(FOLDER.glob("*/programs/*"))
+    return {f"{page.parents[1].name}/{page.name}": page.read_text("utf-8") for page in pages}
 
 
 def changed_since_sealed(repository=ROOT):

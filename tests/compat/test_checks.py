@@ -8,6 +8,9 @@ import pytest
 
 from emq.compat.calls import argument_aliases
 from emq.compat.connectors import accepts_connector
+from tests.compat.data.record import compress_json
+from tests.compat.data.recordings import read_json
+from tests.compat.freeze import record_programs
 from tests.compat.frozen import (
     FOLDER,
     INTERFACE,
@@ -16,6 +19,7 @@ from tests.compat.frozen import (
     append_interface,
     changed_since_sealed,
     interface_has_only_grown,
+    programs,
 )
 from tests.compat.probes.defaults import of_parameters
 from tests.compat.probes.shapes import shape
@@ -114,6 +118,29 @@ def test_a_release_adds_only_the_lines_that_are_new_to_their_probe(tmp_path):
     append_interface("new", {"names": ["two", "three"], "flags": ["one"]}, file)
 
     assert file.read_text() == "[old names]\none\ntwo\n[new flags]\none\n[new names]\nthree\n"
+
+
+def test_a_release_adds_only_the_programs_that_no_earlier_copy_tests(tmp_path):
+    unchanged = programs()["74df03b/docs-emq-tasks.md"]
+    (docs := tmp_path / "docs").mkdir()
+    (tmp_path / "README.md").write_text(f"New prose.\n\n{unchanged}", "utf-8")
+    (docs / "changed.md").write_text(unchanged.replace("import emq\n", "import emq\nimport os\n"), "utf-8")
+    (docs / "fragments.md").write_text(programs()["2272a5b/docs-emq-producing.md"], "utf-8")
+
+    record_programs(tmp_path, tmp_path / "programs")
+
+    assert {page.name for page in tmp_path.glob("programs/*")} == {"docs-changed.md", "docs-fragments.md"}
+
+
+def test_compressed_json_has_no_timestamp_and_is_read_by_its_plain_name(tmp_path):
+    (tmp_path / "emq").mkdir()
+    (file := tmp_path / "emq/queue.json").write_text('{"keys": {}}')
+
+    compress_json(tmp_path)
+
+    [compressed] = file.parent.iterdir()
+    assert (compressed.name, read_json(file)) == ("queue.json.gz", {"keys": {}})
+    assert compressed.read_bytes()[4:8] == bytes(4)  # the MTIME field of the gzip header
 
 
 @pytest.mark.slow

@@ -6,25 +6,20 @@ import pytest
 from aiohttp.test_utils import TestClient, TestServer
 
 from emq.embedded.temporary import temporary_server
-from tests.compat.frozen import FOLDER
+from tests.compat.frozen import WITH_FRAGMENTS, programs
 from tests.docs.files import PAGES as CURRENT_PAGES
 from tests.docs.reader import BLOCK, Reader
 
 pytestmark = [pytest.mark.slow, pytest.mark.thorough]
 
 
-PAGES = {
-    f"{page.parents[1].name}/{page.name}": page.read_text("utf-8")
-    for page in sorted(FOLDER.glob("*/programs/*"))
-}
+PAGES = programs()
 FLOWS = [name for name, text in PAGES.items() if "(game):\n" in text]
 # tests/docs runs these in the same way, so a frozen page needs its own run only once the current page differs.
 CURRENT = [
     BLOCK.findall(text) for page in CURRENT_PAGES if "\nimport emq\n" in (text := page.read_text("utf-8"))
 ]
 PROGRAMS = [name for name, text in PAGES.items() if name not in FLOWS and BLOCK.findall(text) not in CURRENT]
-# The pages of these releases mix programs with fragments, and start no lasting worker.
-WITH_FRAGMENTS = ("80f80da", "2272a5b", "71dd5f3", "e6a0543", "a21040f")
 
 
 @pytest.mark.parametrize("page", PROGRAMS)

@@ -13,6 +13,8 @@ from typing import Any
 
 import redis
 
+from tests.compat.data.recordings import read_json
+
 # A sorted-set score above this is a server time in milliseconds: a due time or a lease deadline.
 _FIRST_TIMESTAMP_MS = 10**12
 # The same inside a value, such as the expiry of a rate limit's bucket.
@@ -40,7 +42,7 @@ def dump(url: str, file: Path) -> None:
 
 def load(file: Path, url: str, *, age: timedelta) -> None:
     """Load ``file`` as if it had been dumped ``age`` ago, whatever today's date is."""
-    dumped = json.loads(file.read_text("utf-8"))
+    dumped = read_json(file)
     age_ms = age // timedelta(milliseconds=1)
     with _connect(url) as client:
         shift_ms = _now_ms(client) - age_ms - dumped["at_ms"]

@@ -17,6 +17,8 @@
         queue.json        its queues and receipts at that moment
     play/                 CODEMOJEX_HOME after `codemojex play` and `play --web`, each file compressed
 
+From 0.9.0, each JSON file is stored compressed, with ``.gz`` added to its name. `recordings.read` finds either form.
+
 Recording needs PostgreSQL, and for the game's database PgBouncer.
 """
 
@@ -90,6 +92,7 @@ def record(python: Path, source: Path, target: Path) -> None:
         _require_every_key(release, target / "emq", target / "sqlalchemy_outbox/sqlite")
         _record_django(release, target / "django")
         _record_play(release, target / "play")
+        compress_json(target)
         paths = (release.scratch, release.source, release.python.parent.parent)
         refuse(traces(target, paths), "these files name this machine or its folders")
 
@@ -277,6 +280,13 @@ def _greet_the_bot(address: str, saved_page: Path) -> None:
         if time.monotonic() > deadline:
             raise RuntimeError("the web page saved no reply to /start")
         time.sleep(0.1)
+
+
+def compress_json(folder: Path) -> None:
+    """Replace each JSON file under ``folder`` with a compressed one."""
+    for file in list(folder.rglob("*.json")):
+        compress(file.read_bytes(), file.with_suffix(".json.gz"))
+        file.unlink()
 
 
 def compress(content: bytes, file: Path) -> None:

@@ -50,7 +50,12 @@ def for_releases(has_scene: Callable[[str], bool]) -> Callable[[Any], Any]:
 
 
 def read(file: Path) -> bytes:
-    """Return a file's content, decompressed if necessary."""
+    """Return a file's content, decompressed if necessary.
+
+    ``queue.json`` also finds ``queue.json.gz``, because releases from 0.9.0 have all their JSON compressed.
+    """
+    if not file.exists():
+        file = file.with_name(f"{file.name}.gz")
     return gzip.decompress(file.read_bytes()) if file.suffix == ".gz" else file.read_bytes()
 
 

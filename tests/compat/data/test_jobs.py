@@ -26,7 +26,7 @@ from tests.compat.data.recorders.jobs import (
     Order,
     print_order,
 )
-from tests.compat.data.recordings import data_of, for_releases, read_json
+from tests.compat.data.recordings import data_of, for_releases, read, read_json
 from tests.compat.frozen import RELEASES
 from tests.support.servers import REAL_KINDS, ServerProcess, require_server
 
@@ -430,7 +430,7 @@ async def test_repeat_names_the_job_that_made_it_skip_an_occurrence(conn, releas
     assert facts.schedules["sync"].blocker == IDS[release]["skipped_repeats"]["running"]
 
 
-@for_releases(lambda release: b":journal:streaks" in (data_of(release) / "emq/queue.json").read_bytes())
+@for_releases(lambda release: b":journal:streaks" in read(data_of(release) / "emq/queue.json"))
 async def test_health_checks_read_the_recorded_streaks_and_samples(release, empty_server_url):
     queue_dump.load(data_of(release) / "emq/queue.json", empty_server_url, age=timedelta(minutes=2))
     async with emq.connect(empty_server_url) as conn:
