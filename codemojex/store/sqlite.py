@@ -36,9 +36,8 @@ WAL_SIZE_LIMIT_BYTES = 8 * 1024 * 1024  # the write-ahead log is checkpointed wh
 
 _BUSY_CODES = frozenset({sqlite3.SQLITE_BUSY, sqlite3.SQLITE_BUSY_RECOVERY})
 _POLL_INTERVAL_S = 0.001
-_BYTES_PER_INSTRUCTION = (
-    256  # a generous estimate of what VACUUM writes for each step of SQLite's virtual machine
-)
+# A generous estimate of what VACUUM writes for each instruction of SQLite's virtual machine.
+_BYTES_PER_INSTRUCTION = 256
 
 
 class Dialect(SQLiteDialect_pysqlite):

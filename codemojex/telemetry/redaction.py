@@ -23,9 +23,8 @@ _PASSWORD_PATTERNS = (
 _PUBLIC_NAMES = (
     "codemojex emq postgresql sqlite redis valkey telegram bot game database localhost password secret"
 )
-_MAX_PUBLIC_LENGTH = (
-    2  # a secret of this length is part of too many words and numbers, and is treated likewise
-)
+# So is a secret this short, because it is part of too many words and numbers.
+_MAX_PUBLIC_LENGTH = 2
 _CREDENTIAL_PATTERN = re.compile(
     r"""
     (?: (?::|%3A) (?=\w+(?:@|%40))                              # in a URL

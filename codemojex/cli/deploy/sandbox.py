@@ -90,9 +90,8 @@ def design_sandbox(file: EnvFile, settings: Settings, build: Build) -> Sandbox:
         if all(_may_give_away(path, url_file, file.path.parent.resolve()) for path in denied_paths):
             private_files += [path for path in denied_paths if path not in private_files]
         else:
-            copy_advice = f", or use a copy with mode 600 in {file.path.parent}" * (
-                url_file.option != "socket"
-            )
+            is_socket = url_file.option == "socket"
+            copy_advice = "" if is_socket else f", or use a copy with mode 600 in {file.path.parent}"
             obstacles.append(
                 f"{url_file}, but the service's account {SYSTEM_ACCOUNT} has no access to {denied_paths[0]}. "
                 f"Give it access{copy_advice}."

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import socket
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -146,6 +147,32 @@ def test_a_file_that_the_accounts_group_can_read_is_accepted(home, root, monkeyp
     monkeypatch.setattr("pwd.getpwnam", lambda _: SimpleNamespace(pw_uid=-1, pw_gid=file.stat().st_gid))
 
     assert sandbox_for(home, f"{POSTGRES}sslkey={file}").obstacles == []
+
+
+def test_a_file_that_an_earlier_deployment_gave_to_the_account_is_accepted(home, root, monkeypatch):
+    file = create(home / "shared/client.key", 0o600)
+    monkeypatch.setattr("pwd.getpwnam", lambda _: SimpleNamespace(pw_uid=file.stat().st_uid, pw_gid=65_000))
+
+    assert sandbox_for(home, f"{POSTGRES}sslkey={file}").obstacles == []
+
+
+@pytest.mark.parametrize(("mode", "obstacle_count"), [(0o755, 1), (0o777, 0)])
+def test_the_account_must_be_allowed_to_write_to_a_socket(home, root, monkeypatch, mode, obstacle_count):
+    (home / "bot/run").mkdir()
+    (home / "bot/run").chmod(0o755)
+    monkeypatch.chdir(home / "bot/run")  # an absolute path could be too long for a socket
+    with socket.socket(socket.AF_UNIX) as listener:
+        listener.bind("sock")
+    Path("sock").chmod(mode)
+
+    assert len(sandbox_for(home, f"unix://{home}/bot/run/sock").obstacles) == obstacle_count
+
+
+def test_a_users_whole_runtime_folder_is_never_shown(home, monkeypatch):
+    monkeypatch.setattr("codemojex.cli.deploy.sandbox._HIDDEN_FOLDERS", ["/run/user"])
+
+    assert sandbox_for(home, "unix:///run/user/1000/valkey.sock").obstacles
+    assert not sandbox_for(home, "unix:///run/user/1000/valkey/valkey.sock").obstacles
 
 
 def test_a_private_folder_outside_the_hidden_ones_is_an_obstacle(home, root, monkeypatch):
