@@ -49,6 +49,7 @@ from codemojex.play.context.rate_limits import Refusal
 from codemojex.play.outbox.buttons import Answer, CallbackAnswer, MessageDeletion
 from codemojex.play.people import players
 from codemojex.play.rooms import members
+from codemojex.store.deployment import record_write_check
 from codemojex.store.engine import TryAgain, is_outage
 from codemojex.store.locks import lock_players_and_groups
 from codemojex.store.pipelining import run_both, run_pipelined
@@ -110,6 +111,10 @@ class Batch:
         """Process and record every update, then append their effects to the session's effects in batch order."""
         self.session.cache.expected_sender_ids = _text_sender_ids(self.raws)
         pending_updates = self._deduplicate()
+        if not pending_updates:
+            # The first commit of these updates may not have reached a synchronous standby yet. PostgreSQL waits for the
+            # standby only in a transaction that writes.
+            record_write_check(self.tx, self.session.now)
         remaining_updates = []
         for pending in pending_updates:
             if (outcome := screen(self.session, self.router, pending)) is None:

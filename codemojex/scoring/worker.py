@@ -180,11 +180,12 @@ class ScoreWorker:
         while True:
             held_jobs = [job for job in jobs if job.lease.held]
             try:
-                # No fsync is needed: a result is sent only after a later durable commit, which also flushes this one.
-                # If a crash loses the score, the sweep enqueues the guess again.
+                # SQLite needs no fsync: a result is shown only after a later one, and if a crash loses the score, the
+                # sweep enqueues the guess again. On PostgreSQL, the Mini App reads a score as soon as it is committed,
+                # so the commit must wait for the disk and for a synchronous standby.
                 batch = await self._store.transact(
                     lambda tx, held_jobs=held_jobs: self._write(tx, held_jobs),  # type: ignore[misc]
-                    durable=False,
+                    durable=self._store.file is None,
                 )
                 self._on_scored(batch.scored)
                 self.scoring.add(time.monotonic() - started_at, len(batch.scored))

@@ -36,13 +36,23 @@ def record_write_check(tx: Connection, now: datetime) -> None:
 
 
 def free_connections(tx: Connection) -> int | None:
-    """Return how many more connections the server accepts, or None for SQLite, which has no limit."""
+    """Return how many more connections this role may open to this database, or None for SQLite, which has no limit."""
     return None if tx.dialect.name == "sqlite" else int(tx.execute(_COUNT_FREE_CONNECTIONS).scalar_one())
 
 
+# The backend_type of another role's connection is hidden, and a negative limit means none.
 _COUNT_FREE_CONNECTIONS = text("""
-SELECT current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int - count(*)
-FROM pg_stat_activity WHERE backend_type = 'client backend'
+WITH clients AS (
+  SELECT * FROM pg_stat_activity
+  WHERE datid IS NOT NULL AND usesysid IS NOT NULL AND coalesce(backend_type, 'client backend') = 'client backend')
+SELECT greatest(0, least(
+  current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+    - coalesce(current_setting('reserved_connections', true)::int, 0) - (SELECT count(*) FROM clients),
+  CASE WHEN NOT rolsuper AND rolconnlimit >= 0
+    THEN rolconnlimit - (SELECT count(*) FROM clients WHERE usename = rolname) END,
+  CASE WHEN NOT rolsuper AND datconnlimit >= 0
+    THEN datconnlimit - (SELECT count(*) FROM clients WHERE datid = pg_database.oid) END))
+FROM pg_roles, pg_database WHERE rolname = session_user AND datname = current_database()
 """)
 
 

@@ -46,7 +46,8 @@ _CANNOT_CREATE_TABLES = _Outage("does not let this user create tables", _RECREAT
 _POSTGRES_OUTAGES = {
     "25006": _Outage(
         "is a standby or is read-only",
-        "Point DATABASE_URL at the primary, or turn off default_transaction_read_only",
+        "Unless a switchover is in progress, point DATABASE_URL at the primary, or turn off "
+        "default_transaction_read_only",
     ),
     "25P03": _Outage(
         "ended a transaction that this process left idle",
@@ -73,7 +74,7 @@ _POSTGRES_OUTAGES = {
     "53200": _Outage("is out of memory", "Add memory, or lower work_mem and max_connections"),
     "53300": _Outage(
         "has no free connections",
-        "Find and close unused connections in pg_stat_activity, or raise max_connections",
+        "Find and close unused connections in pg_stat_activity, or raise max_connections or the CONNECTION LIMIT",
     ),
     "55P03": _Outage(
         "is blocked by a lock that another session holds",
@@ -171,6 +172,11 @@ def classify_error(error: DBAPIError) -> Fault:
     if error.connection_invalidated:
         return Fault.OUTAGE
     return _classify_postgres(cause)
+
+
+def is_read_only(error: DBAPIError) -> bool:
+    """Return whether PostgreSQL refused a write, because it is a standby or the transaction is read-only."""
+    return getattr(error.orig, "sqlstate", None) == "25006"
 
 
 def is_out_of_file_descriptors(error: BaseException) -> bool:

@@ -32,6 +32,7 @@ from codemojex.store.driver_errors import (
     describe_outage,
     driver_message,
     is_out_of_file_descriptors,
+    is_read_only,
 )
 from codemojex.store.errors import (
     MalformedDatabaseUrl,
@@ -163,7 +164,7 @@ class Store:
         # This process's SQLite writers wait on this lock in arrival order. SQLite's file lock, which coordinates
         # separate processes, does not serve waiters in order.
         self._write_lock: asyncio.Lock | None = asyncio.Lock() if self._is_sqlite else None
-        self._engine = _build_engine(url, connections)
+        self._engine, self._discard_connections = _build_engine(url, connections)
         self._stalled_sessions = StalledSessions(self.read)
         self._files = FileReplacementDetector(url.database or "") if self._is_sqlite else None
         self._log = WriteAheadLog(self.file, self._write_lock) if self.file and self._write_lock else None
@@ -278,6 +279,8 @@ class Store:
                     if self._engine.pool is not pool:
                         tx.invalidate()  # the store was closed, so the old pool would leak this connection
         except DBAPIError as error:
+            if mode.writes and is_read_only(error):
+                self._discard_connections()  # after a switchover, only a new connection reaches the primary
             store_error = translate_error(error, self.url)
             if store_error is None:
                 raise
@@ -366,7 +369,8 @@ def translate_error(error: DBAPIError, url: URL) -> StoreError | TryAgain | None
     return None
 
 
-def _build_engine(url: URL, connections: int) -> Engine:
+def _build_engine(url: URL, connections: int) -> tuple[Engine, Callable[[], None]]:
+    """Return the engine, and its `Connector.discard_connections`."""
     # Hide parameters, because error messages are logged and a settlement's parameters contain the secret.
     options: dict[str, Any] = {"pool_size": connections, "max_overflow": 0, "hide_parameters": True}
     options["pool_use_lifo"] = True  # the last connection used has the statements, plans and pages cached
@@ -378,12 +382,13 @@ def _build_engine(url: URL, connections: int) -> Engine:
             **options,
         )
         event.listen(engine, "connect", prepare)
-        return engine
+        return engine, lambda: None
     # These imports are slow, and a SQLite deployment needs neither.
     from sqlalchemy.ext.asyncio import create_async_engine
 
-    from codemojex.store.postgres_connection import connect
+    from codemojex.store.postgres_connection import Connector
 
-    engine = create_async_engine(url, async_creator=lambda: connect(engine), **options).sync_engine
+    connector = Connector()
+    engine = create_async_engine(url, async_creator=lambda: connector.connect(engine), **options).sync_engine
     event.listen(engine, "connect", postgres.prepare)
-    return postgres.require_unicode(engine)
+    return postgres.require_unicode(engine), connector.discard_connections

@@ -28,6 +28,13 @@ RESPONSE_TIMEOUT_S = 30.0
 # For transactions that read many rows.
 LONG_RESPONSE_TIMEOUT_S = 900.0
 
+# A connection is not discarded because of another one's error until it is this old.
+MIN_CONNECTION_AGE_S = 2.0
+
+# A pooler's clients cannot be told apart by their own names: one that has no name inherits the previous client's, and
+# the pooler may append an address. The game's transactions therefore take this name, which ends with them.
+POOLED_TRANSACTION_NAME = "codemojex transaction"
+
 # These options detect a failed connection attempt or a dead peer within seconds.
 CONNECT_OPTIONS: dict[str, Any] = {
     "connect_timeout": 5,
@@ -71,7 +78,10 @@ SELECT set_config('idle_in_transaction_session_timeout', '{IDLE_TIMEOUT_MS}', {{
        (SELECT set_config(name, 'on', {{local}}) FROM pg_settings
         WHERE name = 'synchronous_commit' AND setting = 'off' AND source <> 'client')
 """  # noqa: S608 (only constants are interpolated)
-_LOCAL_SETTINGS_SQL = f"{_SETTINGS_SQL.format(local='true')}; {_LOCAL_FORMATS_SQL}"
+_LOCAL_SETTINGS_SQL = (
+    f"{_SETTINGS_SQL.format(local='true')}; {_LOCAL_FORMATS_SQL}; "
+    f"SET LOCAL application_name = '{POOLED_TRANSACTION_NAME}'"
+)
 
 # A typical transaction reads a few recent rows by their keys, so one query plan suits every call. With its default
 # settings, PostgreSQL would replan the query for a small batch on each call, which takes longer than running it, and

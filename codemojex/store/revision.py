@@ -489,8 +489,11 @@ def _lock_migrations(connection: Connection) -> None:
 
 def _build_engine(url: URL) -> Engine:
     if url.get_backend_name() != "sqlite":
+        from codemojex.store.postgres_hosts import prefer_writable
+
         # Disable prepared statements, because behind a pooler another client may have prepared one with the same name.
-        return postgres.require_unicode(create_engine(url, connect_args={"prepare_threshold": None}))
+        engine = create_engine(prefer_writable(url), connect_args={"prepare_threshold": None})
+        return postgres.require_unicode(engine)
     engine = create_engine(url)
     if engine.dialect.name == "sqlite":
         event.listen(engine, "connect", _prepare)

@@ -33,15 +33,15 @@ _CHECK_INTERVAL_S = postgres.LOCK_TIMEOUT_S / 4
 # locks, because earlier releases do not name their sessions: a migration holds its advisory lock, and the others lock
 # whole tables, which the game's transactions never do.
 _SELECT_STALLED_BLOCKERS = text(r"""
-WITH own AS (SELECT * FROM pg_stat_activity WHERE datname = current_database() AND usename = session_user)
+WITH own AS (
+  SELECT *, application_name IN (current_setting('application_name'), :pooled_name) AS is_game
+  FROM pg_stat_activity WHERE datname = current_database() AND usename = session_user)
 SELECT pid FROM own
 WHERE wait_event IN ('ClientRead', 'ClientWrite')
-  AND (state = 'active' OR state = 'idle in transaction' AND application_name = current_setting('application_name'))
+  AND (state = 'active' OR state = 'idle in transaction' AND is_game)
   AND state_change < clock_timestamp() - :stalled_ms * interval '1 millisecond'
   AND query !~* '^\s*copy'
-  AND pid IN (
-    SELECT unnest(pg_blocking_pids(pid)) FROM own
-    WHERE wait_event_type = 'Lock' AND application_name = current_setting('application_name'))
+  AND pid IN (SELECT unnest(pg_blocking_pids(pid)) FROM own WHERE wait_event_type = 'Lock' AND is_game)
   AND pid NOT IN (
     SELECT pid FROM pg_locks
     WHERE pid IS NOT NULL AND (
@@ -105,7 +105,11 @@ class StalledSessions:
 
 
 def _find_stalled_blockers(tx: Connection) -> list[int]:
-    params = {"stalled_ms": postgres.IDLE_TIMEOUT_MS, "migration_key": postgres.MIGRATION_LOCK_KEY}
+    params = {
+        "stalled_ms": postgres.IDLE_TIMEOUT_MS,
+        "migration_key": postgres.MIGRATION_LOCK_KEY,
+        "pooled_name": postgres.POOLED_TRANSACTION_NAME,
+    }
     return list(tx.scalars(_SELECT_STALLED_BLOCKERS, params))
 
 

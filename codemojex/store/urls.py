@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sqlite3
 
 from sqlalchemy import URL, make_url
@@ -11,6 +12,7 @@ from codemojex.config.support import version_problem
 from codemojex.store.errors import MalformedDatabaseUrl, StoreError
 
 _URL_FORMATS = "sqlite:///path/to/file or postgresql+psycopg://user:password@host/database"
+_HOST_LIST = re.compile(r"(?P<start>postgres[\w+]*://(?:[^@]*@)?)(?P<hosts>[^@/?]*,[^@/?]*)(?P<end>/[^@]*)")
 _POSTGRES_NAMES = {"postgres", "postgresql"}
 # Arguments of the driver's connect function, whose values cannot be written in a URL.
 _PYTHON_ONLY_OPTIONS = {"autocommit", "context", "cursor_factory", "prepare_threshold", "row_factory"}
@@ -35,7 +37,7 @@ def database_url(text: str) -> URL:
             "DATABASE_URL must have only one @, before the host. Percent-encode any other as %40."
         )
     try:
-        url = make_url(text.strip())
+        url = _parse(text.strip())
     except (ArgumentError, ValueError):
         raise MalformedDatabaseUrl(f"DATABASE_URL is not a valid URL. Write it as {_URL_FORMATS}.") from None
     backend = url.drivername.split("+")[0]
@@ -53,6 +55,20 @@ def display_url(url: URL) -> str:
     if url.get_backend_name() == "sqlite":
         return f"sqlite:///{url.database or ''}"  # SQLAlchemy would percent-encode the path
     return url.set(query={}).render_as_string(hide_password=True)
+
+
+def _parse(text: str) -> URL:
+    """Like `make_url`, but also accept libpq's list of hosts with their ports, as in ``//a:5432,b:5433/game``."""
+    parts = _HOST_LIST.fullmatch(text)
+    if parts is None or ":" not in parts["hosts"].rpartition(",")[0]:
+        return make_url(text)
+    hosts = [make_url(f"postgresql://{address}") for address in parts["hosts"].split(",")]
+    return make_url(parts["start"] + parts["end"]).update_query_dict(
+        {
+            "host": ",".join(each.host or "" for each in hosts),
+            "port": ",".join(str(each.port or "") for each in hosts),
+        }
+    )
 
 
 def _validate_options(url: URL) -> URL:

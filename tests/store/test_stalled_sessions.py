@@ -144,6 +144,34 @@ async def test_games_session_is_ended_if_it_stalls_after_a_pipeline(url, monkeyp
         frozen.close()
 
 
+async def test_script_behind_a_pooler_is_not_ended_although_it_inherits_the_games_name(
+    url, pooled, monkeypatch
+):
+    async with aclosing(open_store(pooled(url))) as store:
+        await asyncio.gather(*(store.read(lambda tx: None) for _ in range(8)))
+    with psycopg.connect(conninfo(make_url(pooled(url)))) as script:
+        script.execute(LOCK_ADA)
+        assert script.execute("SHOW application_name").fetchone() == ("codemojex",)
+
+        assert await stays_blocked(pooled(url), monkeypatch)
+
+
+@pytest.mark.parametrize("is_pooled", [False, True])
+async def test_games_session_is_ended_if_a_pooler_adds_the_clients_address_to_its_name(
+    url, pooled, monkeypatch, is_pooled
+):
+    pooled.reload(url, "application_name_add_host = 1")
+    with psycopg.connect(
+        conninfo(make_url(pooled(url))), application_name="codemojex - 192.0.2.7:1234"
+    ) as frozen:
+        frozen.execute(postgres._LOCAL_SETTINGS_SQL)
+        with frozen.pipeline():
+            frozen.execute(LOCK_ADA)
+
+        assert not await stays_blocked(pooled(url) if is_pooled else url, monkeypatch)
+        frozen.close()
+
+
 async def test_operators_open_transaction_and_a_session_that_blocks_nobody_are_not_ended(
     url, stall, monkeypatch
 ):

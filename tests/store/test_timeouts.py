@@ -22,6 +22,7 @@ pytestmark = [pytest.mark.matrix, pytest.mark.timeout(120)]
 @pytest.fixture(autouse=True)
 def short_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(postgres, "RESPONSE_TIMEOUT_S", 2.0)
+    monkeypatch.setattr(postgres, "MIN_CONNECTION_AGE_S", 0)
 
 
 @pytest.fixture
@@ -53,6 +54,25 @@ async def test_transact_reconnects_if_an_idle_connection_is_frozen(proxied_store
     proxy.freeze()
 
     assert await asyncio.gather(*(proxied_store.transact(one) for _ in range(8))) == [1] * 8
+
+
+async def test_timeout_frees_a_transaction_that_has_only_just_taken_a_frozen_connection(proxied_store, proxy):
+    await asyncio.gather(*(proxied_store.transact(one) for _ in range(3)))
+    proxy.freeze()
+
+    # The long transaction's own deadline is 15 minutes away.
+    assert await asyncio.gather(proxied_store.transact(one, long=True), proxied_store.transact(one)) == [1, 1]
+
+
+async def test_timeout_does_not_disturb_a_transaction_that_has_begun(proxied_store):
+    def sleep(seconds):
+        return lambda tx: tx.execute(text(f"SELECT 1 FROM pg_sleep({seconds})")).scalar_one()  # noqa: S608
+
+    long = asyncio.create_task(proxied_store.read(sleep(3), long=True))
+    with pytest.raises(StoreDown):
+        await proxied_store.read(sleep(600))
+
+    assert await long == 1
 
 
 @pytest.mark.parametrize("count", [1, 3], ids=["a statement", "a pipeline"])

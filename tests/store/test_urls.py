@@ -18,6 +18,13 @@ from codemojex.store.urls import database_url, display_url
         ("postgresql://host/game", "postgresql+psycopg://host/game"),
         ("postgresql+asyncpg://host:5433/game", "postgresql+psycopg://host:5433/game"),
         ("postgresql+psycopg:///game?host=/run/pg", "postgresql+psycopg:///game?host=%2Frun%2Fpg"),
+        ("postgres://ada:p,w@a:1,b:2/game", "postgresql+psycopg://ada:p%2Cw@/game?host=a%2Cb&port=1%2C2"),
+        (
+            "postgres://[::1]:1,b/game?sslmode=require",
+            "postgresql+psycopg:///game?host=%3A%3A1%2Cb&port=1%2C&sslmode=require",
+        ),
+        ("postgres://[::1],[::2]/game", "postgresql+psycopg:///game?host=%3A%3A1%2C%3A%3A2&port=%2C"),
+        ("postgres://a,b:2/game", "postgresql+psycopg://a,b:2/game"),
         (" postgresql://host/game\n", "postgresql+psycopg://host/game"),
     ],
 )
@@ -37,6 +44,7 @@ def test_database_url_normalizes_the_driver_name(text, expected):
         ("sqlite:///file:x?mode=memory&uri=true", "in-memory"),
         ("sqlite://game.sqlite3", "three slashes"),
         ("postgresql://u:pw@s3cret@host/game", "%40"),
+        ("postgresql://u:s3cret@a:1,b:port/game", "not a valid URL"),
         ("postgresql://u:s3cret@host", "no database name"),
         (
             "sqlite:///game.sqlite3?timeout=abc",

@@ -8,6 +8,7 @@ import functools
 import os
 import pwd
 import shutil
+import signal
 import subprocess
 import tempfile
 from collections.abc import Iterator
@@ -26,11 +27,11 @@ SERVER = "CODEMOJEX_TEST_POSTGRES"
 # The script reads its input until the test process closes it or dies, so even SIGKILL leaves nothing behind.
 # No test crashes the machine, so the server does not need to sync its files.
 _SCRIPT = """
-bin=$1 options=$2
+bin=$1 options=$2 && shift 2
 trap '"$bin/pg_ctl" stop -D data -m immediate >/dev/null 2>&1; rm -rf "$PWD"' EXIT
 trap '' PIPE
 {
-    "$bin/initdb" -D data --username postgres --auth trust --encoding UTF8 --no-locale --no-sync &&
+    "$@" -D data --no-sync &&
     "$bin/pg_ctl" start -D data -o "$options" </dev/null
 } >log 2>&1 || { cat log; exit 1; }
 exec >&-
@@ -54,6 +55,46 @@ class OwnServer:
     def start(self) -> None:
         """Start the server and wait until it accepts connections."""
         self._control("start", "-l", "log", "-o", self._options)
+
+    def promote(self) -> None:
+        """Turn a standby into a primary, and wait until it accepts writes."""
+        self._control("promote")
+
+    def follow(self, primary: OwnServer) -> None:
+        """Start this stopped server as a standby of ``primary``."""
+        (self._data / "standby.signal").touch()
+        with (self._data / "postgresql.auto.conf").open("a") as settings:
+            settings.write(f"primary_conninfo = '{primary.url}'\n")
+        self.start()
+
+    def freeze(self) -> None:
+        """Suspend the server's processes. Its connections stay open and new ones are accepted, but none is answered."""
+        self._signal(signal.SIGSTOP, signal.SIGSTOP)
+
+    def thaw(self) -> None:
+        """Undo `freeze`, if the server still runs."""
+        with contextlib.suppress(FileNotFoundError):
+            self._signal(signal.SIGCONT, signal.SIGCONT)
+
+    def kill(self) -> None:
+        """Kill every session and helper. The parent only frees its shared memory, and exits."""
+        self._signal(signal.SIGQUIT, signal.SIGKILL)
+
+    @property
+    def _data(self) -> Path:
+        return Path(self._process_options["cwd"], "data")
+
+    def _signal(self, to_parent: signal.Signals, to_children: signal.Signals) -> None:
+        parent = int((self._data / "postmaster.pid").read_text().split()[0])
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(parent, signal.SIGSTOP)  # so that it starts no further child
+            children = subprocess.run(["pgrep", "-P", str(parent)], capture_output=True, check=False).stdout
+            for child in children.split():
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(int(child), to_children)
+            os.kill(parent, to_parent)
+            if to_parent != signal.SIGSTOP:
+                os.kill(parent, signal.SIGCONT)
 
     def _control(self, *words: str) -> None:
         command = [self._programs / "pg_ctl", *words, "-D", "data"]
@@ -80,8 +121,8 @@ def temporary_server() -> Iterator[URL]:
 
 
 @contextlib.contextmanager
-def own_server() -> Iterator[OwnServer]:
-    """Like `temporary_server`, but yield the server itself."""
+def own_server(*, standby_of: OwnServer | None = None) -> Iterator[OwnServer]:
+    """Like `temporary_server`, but yield the server itself. A standby starts as a copy, and streams the changes."""
     programs = _find_programs() or missing(f"PostgreSQL's server; install it, or set {SERVER}")
     folder, account = tempfile.mkdtemp(prefix="postgres-"), {}
     if os.geteuid() == 0:  # PostgreSQL refuses to run as root
@@ -90,10 +131,14 @@ def own_server() -> Iterator[OwnServer]:
         account = {"user": nobody.pw_uid, "group": nobody.pw_gid, "extra_groups": []}
     environment = {"PATH": os.defpath, "LC_ALL": "C", "TZ": "UTC"}
     process_options = {"cwd": folder, "env": environment, "start_new_session": True, **account}
+    create = [programs / "initdb", "--username=postgres", "--auth=trust", "--encoding=UTF8", "--no-locale"]
+    if standby_of:
+        source = f"--dbname={standby_of.url}"
+        create = [programs / "pg_basebackup", source, "--write-recovery-conf", "--checkpoint=fast"]
     with held() as port:
         options = f"-F -h 127.0.0.1 -p {port} -k '' -c full_page_writes=off"
         with subprocess.Popen(
-            ["sh", "-c", _SCRIPT, "sh", programs, options],
+            ["sh", "-c", _SCRIPT, "sh", programs, options, *create],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.DEVNULL,

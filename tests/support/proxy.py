@@ -125,6 +125,10 @@ class FaultProxy:
         for link in list(self._links):
             link.cut()
 
+    def move(self, target: str) -> None:
+        """Send new connections to another server, as a changed DNS record does. Existing ones stay where they are."""
+        self._target = urlsplit(target)
+
     def refuse(self) -> None:
         """Cut new connections before they carry a byte. Existing ones are unaffected."""
         self.faults.refuse = True

@@ -132,7 +132,9 @@ def connections_finding(free_connections: int) -> Finding:
     """Check that PostgreSQL has enough free connections for another process."""
     if free_connections >= DEFAULT_POOL_SIZE:
         return Finding("connections", Level.OK, f"PostgreSQL has {free_connections} free connections")
-    fix = "raise max_connections, or connect through PgBouncer"
+    fix = (
+        "raise max_connections or the CONNECTION LIMIT of the role or database, or connect through PgBouncer"
+    )
     detail = (
         f"PostgreSQL has {free_connections} free connections, and a process uses up to {DEFAULT_POOL_SIZE}"
     )

@@ -22,6 +22,7 @@ from codemojex.store import postgres, revision
 from codemojex.store.backups.errors import BadBackup, InUse, Unwritable
 from codemojex.store.driver_errors import Fault, classify_error, describe_outage, driver_message
 from codemojex.store.errors import StoreDown
+from codemojex.store.postgres_hosts import prefer_writable
 from codemojex.store.urls import database_url, display_url
 
 # How long to wait for a disconnecting client to release the database.
@@ -32,11 +33,16 @@ SET LOCAL statement_timeout = 0;
 SET LOCAL idle_in_transaction_session_timeout = 0;
 SET LOCAL lock_timeout = '30s'
 """
-# PostgreSQL hides the backend_type of other roles' connections, but not their application_name.
+# A hosting provider keeps idle connections of its own, as a superuser or as a role that cannot change the game's
+# tables. They do not count. Without pg_monitor, a role sees the application_name of other roles' connections, but not
+# their backend_type or state.
 _COUNT_OTHER_CLIENTS_SQL = """
-SELECT count(*) FROM pg_stat_activity
-WHERE datname = current_database() AND pid <> pg_backend_pid()
-  AND (backend_type = 'client backend' OR application_name = 'codemojex')
+SELECT count(*) FROM pg_stat_activity LEFT JOIN pg_roles ON pg_roles.oid = usesysid
+WHERE datname = current_database() AND pid <> pg_backend_pid() AND (
+  application_name ~ '^codemojex($| )'
+  OR backend_type = 'client backend' AND (
+    usename = session_user OR state <> 'idle' OR application_name = current_setting('application_name')
+    OR NOT rolsuper AND has_table_privilege(usesysid, to_regclass('players'), 'INSERT')))
 """
 
 
@@ -97,6 +103,7 @@ def transaction(url: URL, *, exclusive: bool = False) -> Iterator[Connection]:
     """
     options: dict[str, Any] = {"isolation_level": None, "timeout": DISCONNECT_TIMEOUT_S}
     if not sqlite_path(url):
+        url = prefer_writable(url)
         options = {name: value for name, value in postgres.CONNECT_OPTIONS.items() if name not in url.query}
         options["prepare_threshold"] = None
         # A server that is busy writing may stop reading for longer than this timeout.

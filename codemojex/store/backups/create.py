@@ -81,7 +81,7 @@ def _write(source: URL, file: Path, *, use_pg_dump: bool) -> Backup:
                 with sqlite.writing_to(str(file)), access.transaction(access.sqlite_url(temp_file)) as target:
                     transfer(tx, target, source_revision, lambda *_: disk_space.require_step(temp_file))
         if use_pg_dump:
-            pg_archives.dump(source, names, temp_file)
+            pg_archives.dump(tx.engine.url, names, temp_file)
             pg_archives.validate(temp_file)
         elif damage := sqlite_files.find_damage(temp_file):
             raise BadBackup(
