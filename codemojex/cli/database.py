@@ -41,14 +41,14 @@ def db_upgrade(
     If the database is missing or empty although this bot has daily backups, restore one or add --new-game.
     """
     settings = load_admin_settings()
-    from codemojex.process import lost_database
+    from codemojex.process import right_database
     from codemojex.store import revision
 
     if settings.database_url is None:
         settings.make_home()
-    old_folders = runtime.run(lambda: lost_database.allow_new_game(settings)) if new_game else []
+    old_folders = runtime.run(lambda: right_database.allow_new_game(settings)) if new_game else []
     if revision.is_new(settings.store_url):
-        runtime.run(lambda: lost_database.require_database(settings))
+        runtime.run(lambda: right_database.require_database(settings))
     lines = [revision.upgrade(settings.store_url, settings.daily_tz)]
     lines += [f"The old game's backups stay in {folder} until you delete them." for folder in old_folders]
     _print_result(settings, as_json, lines, {"revision": revision.revision_at(settings.store_url)})
@@ -76,6 +76,7 @@ def db_downgrade(
     BACKUP_DIR, or else beside a SQLite database or in the data folder. Versions from 0.3.0 also run without one.
     """
     from codemojex.cli import downgrade
+    from codemojex.cli.safety_backups import back_up_before
     from codemojex.store import backups, revision
 
     if to not in revision.RELEASE_REVISIONS:
@@ -88,7 +89,7 @@ def db_downgrade(
     if current_revision != target_revision:
         if not yes and sys.stdin.isatty():
             downgrade.confirm(_display_name(settings.store_url), current_revision, to)
-        backup_file = downgrade.back_up(settings, current_revision)
+        backup_file = back_up_before("downgrade", settings, current_revision)
         backups.require_unused(settings.store_url)  # a bot may have started in the meantime
     lines = [revision.downgrade(settings.store_url, to=target_revision, force=force)]
     if backup_file is not None:
@@ -190,7 +191,7 @@ def backup(
     settings = load_admin_settings()
     from rich.filesize import decimal
 
-    from codemojex.process.lost_database import require_database
+    from codemojex.process.right_database import require_database
     from codemojex.store import backups
 
     if replace and file.exists():  # an empty database must not overwrite a backup of the lost one
@@ -236,20 +237,43 @@ def restore(
 ) -> None:
     """Restore the database from a backup. Stop bots and workers first.
 
-    A restore that fails or is interrupted changes nothing.
+    A restore that fails or is interrupted changes nothing. If the database holds the game of another bot than the
+    backup, --replace first saves it as `db downgrade` does.
     """
     settings = load_admin_settings()
+    from codemojex.cli.safety_backups import back_up_before
+    from codemojex.process.right_database import newest_backup_at
     from codemojex.store import backups, revision
 
     if settings.database_url is None:
         settings.make_home()
-    result = backups.restore(settings.store_url, file, replace=replace)
+    saved_file, warning = None, ""
+
+    def save_other_game(owner: int, backup_owner: int | None) -> None:
+        nonlocal saved_file, warning
+        saved_file = back_up_before("restore", settings, str(owner))
+        echo(f"Saved the game of bot {owner} to {saved_file}.", err=True)
+        warning = (
+            f"The previous data belonged to bot {owner}, but the backup belongs to "
+            f"{'no bot' if backup_owner is None else f'bot {backup_owner}'}. "
+            f"To undo this, run `{command_line('restore', '--replace', saved_file)}`."
+        )
+
+    result = backups.restore(
+        settings.store_url,
+        file,
+        replace=replace,
+        on_other_owner=save_other_game,
+        written_at=newest_backup_at(settings),
+    )
     lines = [
         f"Restored {file} to {_display_name(settings.store_url)} "
         f"(schema {result.revision}, players: {result.players:,})."
     ]
     if result.replaced_players is not None:
         lines.append(f"Replaced the previous data (players: {result.replaced_players:,}).")
+    if warning:
+        lines.append(warning)
     if result.damaged_files:
         lines.append(f"The previous database was damaged. Its files were moved to {result.damaged_files}.")
     if needs_upgrade := result.revision != revision.head():
@@ -263,9 +287,8 @@ def restore(
         lines.append(
             f"GAMES_KEPT_DAYS={days}: older games will be deleted at the next start. Set it to 0 to keep them."
         )
-    _print_result(
-        settings, as_json, lines, {"file": file.absolute(), "needs_upgrade": needs_upgrade, **asdict(result)}
-    )
+    fields = {"file": file.absolute(), "needs_upgrade": needs_upgrade, "backup": saved_file, **asdict(result)}
+    _print_result(settings, as_json, lines, fields)
 
 
 def _display_name(url: str) -> str:

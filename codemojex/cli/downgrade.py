@@ -1,18 +1,11 @@
-"""The precautions of `db downgrade`: a confirmation that lists the losses, and a backup."""
+"""What `db downgrade` deletes, and the confirmation that lists it."""
 
 from __future__ import annotations
-
-from datetime import UTC, datetime
-from pathlib import Path
 
 import typer
 
 from codemojex.cli import echo
-from codemojex.config.settings import Settings
-from codemojex.store import backups
-from codemojex.store.backups.access import sqlite_path
 from codemojex.store.revision import RELEASE_REVISIONS
-from codemojex.store.urls import database_url
 
 LOSSES = {
     "0041": (
@@ -54,22 +47,3 @@ def confirm(database: str, current_revision: str, to: str) -> None:
     if not typer.confirm("Downgrade?", err=True):
         echo("Nothing was changed.", err=True)
         raise typer.Abort
-
-
-def back_up(settings: Settings, current_revision: str) -> Path:
-    """Back up the database to a new file, which the rotation of daily backups never deletes, and return its path.
-
-    Raises:
-        StoreError: no backup was written.
-    """
-    sqlite_file = sqlite_path(database_url(settings.store_url))
-    folder = settings.backup_folder or (sqlite_file.parent if sqlite_file else settings.make_home())
-    name = f"before-downgrade-{current_revision}-{datetime.now(UTC):%Y%m%dT%H%M%S.%f}.backup"
-    file = folder.absolute() / name
-    try:
-        backups.back_up(settings.store_url, file, require_pg_dump=False)
-    except backups.Unwritable as error:
-        raise backups.Unwritable(
-            f"The downgrade needs a backup, so nothing was changed. {error} To use another folder, set BACKUP_DIR."
-        ) from None
-    return file

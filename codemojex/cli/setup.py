@@ -34,6 +34,8 @@ from codemojex.config.sources import current_file, find_sources
 if TYPE_CHECKING:
     from telegram import Bot
 
+    from codemojex.process.right_database import Diagnosis
+
 log = structlog.get_logger(__name__)
 
 MAX_TOKEN_LENGTH = 1_024
@@ -72,7 +74,6 @@ def init(
     from codemojex.cli.doctor.checks import run_checks
     from codemojex.cli.doctor.findings import Level, print_findings
     from codemojex.cli.doctor.storage import LOST_DATA
-    from codemojex.process.lost_database import find_loss
     from codemojex.store import revision
     from codemojex.store.errors import StoreError
     from codemojex.telemetry.logs import start_logs
@@ -88,14 +89,14 @@ def init(
     start_logs(settings)
     added_values: dict[str, str] = {}
     try:
-        planned_settings = _with_backups(settings, backup_setting(file, settings))
-        loss = runtime.run(lambda: find_loss(planned_settings))
-        if not loss and (folder := runtime.run(lambda: _make_separate_home_if_needed(settings))):
+        diagnosis = runtime.run(lambda: _diagnose(settings, file, saved_values))
+        if not diagnosis.loss and (folder := runtime.run(lambda: _make_separate_home_if_needed(settings))):
             settings = settings.model_copy(update={"codemojex_home": folder})
             added_values["CODEMOJEX_HOME"] = str(folder)
-        previous_url = runtime.run(lambda: _find_previous_database_url(settings, saved_values))
-        if loss and not previous_url:
-            raise loss
+            diagnosis = runtime.run(lambda: _diagnose(settings, file, saved_values))
+        previous_url = diagnosis.previous_url and redact_url(diagnosis.previous_url)
+        if diagnosis.loss and not previous_url:
+            raise diagnosis.loss
         # Retention stays off if players were left in another database, or it would delete history that is copied later.
         if is_new := not previous_url and revision.is_new(settings.store_url):
             added_values |= _absent(file, _DEFAULT_RETENTION_DAYS)
@@ -136,6 +137,8 @@ def init(
                 "To copy them, stop the bot and run this with the new DATABASE_URL as TARGET_URL:\n"
                 f"  DATABASE_URL={shlex.quote(previous_url)} codemojex{option} db copy TARGET_URL"
             )
+        if diagnosis.loss:
+            echo(f"If that database is gone, you need a backup instead. {diagnosis.loss}")
         if ok:
             echo(
                 f"\nTo give the bot a picture, send /setuserpic to @BotFather, and then this photo:\n  {_PICTURE}"
@@ -241,27 +244,14 @@ async def _make_separate_home_if_needed(settings: Settings) -> Path | None:
     return data_folder.make_subfolder(home, settings.bot_id)
 
 
-async def _find_previous_database_url(settings: Settings, saved_values: Mapping[str, str]) -> str | None:
-    """Return the redacted URL of a previously used database that may have players, if the configured one has none.
+async def _diagnose(settings: Settings, file: EnvFile, saved_values: Mapping[str, str]) -> Diagnosis:
+    """Compare the database with the backups that `init` turns on, and with the databases that were used before."""
+    from codemojex.process.right_database import diagnose
 
-    The candidates are the DATABASE_URL that was saved in the settings file and the default SQLite file.
-    """
-    from codemojex.process.connections import read_database_usage
-    from codemojex.store.errors import MalformedDatabaseUrl, StoreError
-
-    if (await read_database_usage(settings.store_url)).players:
-        return None
     saved_home = Path(saved_values.get("CODEMOJEX_HOME", settings.home))
     default_url = settings.model_copy(update={"database_url": None, "codemojex_home": saved_home}).store_url
-    for url in filter(None, (saved_values.get("DATABASE_URL"), default_url)):
-        try:
-            if (await read_database_usage(url)).may_have_players_for(settings.bot_id):
-                return redact_url(url)
-        except MalformedDatabaseUrl:
-            continue
-        except StoreError:
-            return redact_url(url)  # an unavailable database may still have players
-    return None
+    previous_urls = [url for url in (saved_values.get("DATABASE_URL"), default_url) if url]
+    return await diagnose(_with_backups(settings, backup_setting(file, settings)), previous_urls)
 
 
 def backup_setting(file: EnvFile, settings: Settings) -> dict[str, str]:

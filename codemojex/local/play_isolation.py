@@ -9,7 +9,6 @@ from codemojex.process.claimant import Claimant
 from codemojex.process.connections import check_queues, read_database_usage
 from codemojex.process.queue_owners import ForeignQueue
 from codemojex.store.urls import database_url, display_url
-from codemojex.store.usage import Usage
 
 
 async def isolation_overrides(env_settings: Settings) -> dict[str, str]:
@@ -20,7 +19,7 @@ async def isolation_overrides(env_settings: Settings) -> dict[str, str]:
     """
     if env_settings.database_url is None and env_settings.redis_url is None:
         return {}
-    if await read_database_usage(env_settings.store_url, (TERMINAL_PLAYER_ID, *PERSON_IDS)) == Usage():
+    if not (await read_database_usage(env_settings.store_url, (TERMINAL_PLAYER_ID, *PERSON_IDS))).is_used:
         if not await _queues_are_in_use(env_settings):
             return {}
     elif env_settings.database_url is not None:

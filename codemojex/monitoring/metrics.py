@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import shutil
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import UTC, datetime
@@ -22,6 +21,7 @@ from codemojex.monitoring.parts import BotParts, Parts
 from codemojex.monitoring.readiness import PartState
 from codemojex.monitoring.roles import RoleStatus
 from codemojex.outbound.notifier import NoticeCounts, Notifier
+from codemojex.store.disk_space import measure_free_bytes
 from codemojex.telemetry.histogram import BUCKET_BOUNDS_S, Histogram
 from emq.monitoring import metrics
 from emq.monitoring.metrics import Metric, MetricKind
@@ -116,7 +116,8 @@ def _sweep_metrics(parts: Parts) -> Iterator[Metric]:
 def _free_disk_bytes(folders: Mapping[str, Path]) -> Iterator[tuple[str, float]]:
     for part, folder in folders.items():
         with contextlib.suppress(OSError):  # the server that uses the folder will report the error
-            yield part, shutil.disk_usage(folder).free
+            if (free_bytes := measure_free_bytes(folder)) is not None:
+                yield part, free_bytes
 
 
 def _check_metrics(checks: MachineChecks) -> Iterator[Metric]:

@@ -9,7 +9,7 @@ from sqlalchemy import Connection, inspect
 from codemojex.monitoring.roles import read_roles
 from codemojex.store import schema
 from codemojex.store.heartbeats import Role
-from codemojex.store.usage import Usage, read_usage
+from codemojex.store.usage import read_usage
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +37,7 @@ def read_claimant(tx: Connection, token_bot_id: int | None) -> Claimant:
     """Describe the deployment that uses this database. This works at any schema revision."""
     usage = read_usage(tx, count_up_to=1)
     roles = read_roles(tx) if inspect(tx).has_table(schema.heartbeats.name) else []
-    is_new = usage == Usage()
+    is_new = not usage.is_used
     # Ignore the bot role: it claims no jobs, and its heartbeat still looks alive for a while after a failed start.
     is_running = any(status.live for status in roles if status.role is not Role.BOT)
     has_worker_heartbeats = any(status.role is Role.WORKER and status.processes for status in roles)

@@ -19,8 +19,8 @@ from codemojex.config.settings import BadSettings, Settings
 from codemojex.monitoring.alerts.alerter import Alerter
 from codemojex.process.alerts import make_alerter, run_with_alerts
 from codemojex.process.connections import Connections, open_connections
-from codemojex.process.lost_database import require_database
 from codemojex.process.queue_guard import open_guarded_connections
+from codemojex.process.right_database import require_database, spare_newer_backups
 from codemojex.process.supervisor import Part, Supervisor
 from codemojex.process.watchdog import systemd_watchdog
 from codemojex.process.wiring import App, Overrides
@@ -188,9 +188,9 @@ async def _make_parts(
     overrides: Overrides,
     connections: Connections,
 ) -> tuple[App, list[Part]]:
-    app = App(
-        settings, connections, overrides, overrides.clock or await SharedClock.resume(connections.store)
-    )
+    guard = None if overrides.simulated else partial(spare_newer_backups, settings)
+    clock = overrides.clock or await SharedClock.resume(connections.store, guard)
+    app = App(settings, connections, overrides, clock)
     bot: list[Part] = []
     outbound: list[Part] = []
     if roles.bot or roles.notifier:

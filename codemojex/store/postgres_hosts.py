@@ -6,7 +6,6 @@ refuse a standby even if no primary is running, although a standby can still ser
 
 from __future__ import annotations
 
-import os
 from collections.abc import Mapping
 from typing import Any
 
@@ -22,12 +21,18 @@ def split_hosts(options: Mapping[str, Any]) -> list[dict[str, Any]]:
     """Return the arguments for each host, or nothing if there is only one, or if libpq is told how to choose."""
     lists = {name: str(options[name]).split(",") for name in ("host", "hostaddr", "port") if name in options}
     count = max(map(len, lists.values()), default=1)
-    if count == 1 or "target_session_attrs" in options or os.environ.get("PGTARGETSESSIONATTRS"):
+    if count == 1 or "target_session_attrs" in options or _has_default_target():
         return []
     return [
         {**options, **{name: values[index % len(values)] for name, values in lists.items()}}
         for index in range(count)
     ]
+
+
+def _has_default_target() -> bool:
+    """Return whether libpq takes a choice of host from its environment or its service file."""
+    defaults = psycopg.pq.Conninfo.get_defaults()
+    return any(each.keyword == b"target_session_attrs" and each.val != each.compiled for each in defaults)
 
 
 def prefer_writable(url: URL) -> URL:

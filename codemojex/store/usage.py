@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import dataclass
+from datetime import datetime
 
 from sqlalchemy import Connection, func, inspect, select
 
@@ -12,10 +13,19 @@ from codemojex.store import deployment, schema
 
 @dataclass(frozen=True, slots=True)
 class Usage:
-    """Which bot owns a database, and how many players it has. Early 0.1.0 recorded no owner."""
+    """Which bot owns a database, how many players it has, and when a process last ran on it.
+
+    Early 0.1.0 recorded no owner.
+    """
 
     bot_id: int | None = None
     players: int = 0
+    written_at: datetime | None = None
+
+    @property
+    def is_used(self) -> bool:
+        """Whether a bot has started on the database, or it has players."""
+        return self.bot_id is not None or self.players > 0
 
     def may_have_players_for(self, bot_id: int | None) -> bool:
         """Return whether the database has players and may belong to ``bot_id``. None stands for an unknown bot."""
@@ -25,11 +35,11 @@ class Usage:
 def read_usage(
     tx: Connection, ignored_players: Collection[int] = (), count_up_to: int | None = None
 ) -> Usage:
-    """Return the database's owning bot and player count. This works even if it has no tables yet."""
+    """Return the database's usage. This works even if it has no tables yet."""
     tables, player = inspect(tx).get_table_names(), schema.players.c.id
     counted_players = select(player).where(player > 0, player.not_in(ignored_players)).limit(count_up_to)
     count = select(func.count()).select_from(counted_players.subquery())
-    return Usage(
-        deployment.known_owner(tx) if schema.deployment.name in tables else None,
-        tx.execute(count).scalar_one() if schema.players.name in tables else 0,
-    )
+    players = tx.execute(count).scalar_one() if schema.players.name in tables else 0
+    if schema.deployment.name not in tables:
+        return Usage(players=players)
+    return Usage(deployment.known_owner(tx), players, deployment.written_at(tx))

@@ -4,6 +4,7 @@ import asyncio
 
 import pytest
 
+from tests.cli.stopped_bot import bot, telegram
 from tests.play.conftest import table
 from tests.support.commands import run_codemojex
 

@@ -31,7 +31,7 @@ async def port_of(url):
         return await store.read(lambda tx: tx.scalar(text("SELECT inet_server_port()")))
 
 
-async def test_writable_host_is_preferred_by_every_kind_of_connection(pair, tmp_path):
+async def test_writable_host_is_preferred_by_every_kind_of_connection(pair, tmp_path, monkeypatch):
     standby, primary = (f"127.0.0.1:{server.url.port}" for server in (pair.new, pair.old))
     url = f"postgresql://postgres@{standby},{primary}/postgres"
 
@@ -41,6 +41,8 @@ async def test_writable_host_is_preferred_by_every_kind_of_connection(pair, tmp_
 
     assert await port_of(url) == pair.old.url.port
     assert await port_of(f"{url}?target_session_attrs=any") == pair.new.url.port
+    monkeypatch.setenv("PGTARGETSESSIONATTRS", "standby")
+    assert await port_of(url) == pair.new.url.port
 
 
 async def test_standby_serves_reads_and_backups_while_there_is_no_primary(pair, tmp_path):

@@ -168,6 +168,28 @@ async def test_players_are_answered_and_no_guess_is_lost_or_doubled(
         assert longest_wait_s(players, reachable_at) < PROMISED_S[fate]
 
 
+async def test_asynchronous_standby_loses_the_latest_guesses_and_play_goes_on(
+    short_folder, valkey_url, queue
+):
+    async with (
+        replicated(Route.ADDRESS, short_folder) as pair,
+        game(pair, short_folder, valkey_url, queue) as (_, players),
+    ):
+        await until(lambda: query(pair.new, "SELECT count(exact) FROM guesses") == [(len(players),)])
+        for server, setting in ((pair.old, "synchronous_standby_names"), (pair.new, "primary_conninfo")):
+            query(server, f"ALTER SYSTEM SET {setting} = ''")
+            query(server, "SELECT pg_reload_conf()")
+        await until(lambda: not query(pair.old, "SELECT 1 FROM pg_stat_replication"), "the standby lags")
+        for player in players:
+            await player.guess_once()
+            player.answered.pop()
+
+        await pair.switch_over(Fate.KILLED, gap_s=0)
+
+        for _ in range(2):
+            await asyncio.gather(*(each.guess_once() for each in players))
+
+
 @pytest.mark.parametrize("route", Route)
 async def test_quiet_bot_answers_those_who_come_during_the_silence(short_folder, valkey_url, queue, route):
     """Each of them takes another dead connection from the pool, long after the server fell silent."""

@@ -20,7 +20,7 @@ from codemojex.cli.doctor.distance import distance_finding, measure_round_trip_m
 from codemojex.cli.doctor.findings import Finding, Level, blame_full_disk
 from codemojex.cli.doctor.machine import check_files, check_public_addresses
 from codemojex.cli.doctor.miniapp import check_miniapp, main_app_findings
-from codemojex.cli.doctor.storage import check_data, check_lost_data, check_previous_database
+from codemojex.cli.doctor.storage import LOST_DATA, check_data, check_right_database
 from codemojex.cli.doctor.support import check_queue_version, check_support
 from codemojex.cli.doctor.system import system_finding
 from codemojex.config.advice import OTHER_BOT_ADVICE
@@ -79,7 +79,6 @@ async def examine(
         check_miniapp,
         check_public_addresses,
         partial(check_data, full=full),
-        check_previous_database,
         _check_daily_date,
     ]
     for check in filter(None, checks):
@@ -89,7 +88,7 @@ async def examine(
 
 
 async def _check_database(settings: Settings) -> list[Finding]:
-    losses = await check_lost_data(settings)
+    doubts = await check_right_database(settings)
     try:
         async with connections.open_database(settings) as store:
             await store.read(read_every_table)
@@ -101,8 +100,12 @@ async def _check_database(settings: Settings) -> list[Finding]:
             round_trip_ms = await store.read(measure_round_trip_ms)
             endings = await store.read(ending_findings)
     except StoreError as error:
-        return [Finding("database", Level.FAILED, losses[0].seen if losses else str(error))]
-    findings = [Finding("database", Level.OK, f"{store.name}, schema {schema}"), *losses, *endings]
+        reason = next((each.seen for each in doubts if each.what == LOST_DATA), str(error))
+        return [
+            Finding("database", Level.FAILED, reason),
+            *(each for each in doubts if each.what != LOST_DATA),
+        ]
+    findings = [Finding("database", Level.OK, f"{store.name}, schema {schema}"), *doubts, *endings]
     if missing_indexes:
         findings.append(
             Finding("indexes", Level.FAILED, f"missing: {', '.join(missing_indexes)}", indexes.INDEX_ADVICE)

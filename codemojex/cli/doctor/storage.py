@@ -5,16 +5,19 @@ from __future__ import annotations
 import contextlib
 import shlex
 from collections.abc import Sequence
+from datetime import UTC, datetime
 
 from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.settings import Settings
 from codemojex.monitoring.checks.data import AUDIT_FIX, data_findings
-from codemojex.process.connections import open_database, read_database_usage, run_audit
-from codemojex.process.lost_database import find_loss
+from codemojex.monitoring.checks.files import mismatch_finding
+from codemojex.process.connections import open_database, run_audit
+from codemojex.process.right_database import Diagnosis, diagnose
 from codemojex.store import deployment
 from codemojex.store.clock import SharedClock
 from codemojex.store.errors import StoreError
 from codemojex.store.integrity import check_integrity
+from codemojex.upkeep.backups.status import list_spared
 from codemojex.upkeep.daily_check import inspection
 
 # With fewer guesses, the size is mostly that of the empty tables and says nothing about growth.
@@ -71,27 +74,21 @@ def _retention_finding(settings: Settings) -> Finding:
     return Finding("retention", Level.OK, f"keeping {summary}")
 
 
-async def check_lost_data(settings: Settings) -> list[Finding]:
-    """Report a database that is missing or empty, although this bot has backups of a game."""
+async def check_right_database(settings: Settings) -> list[Finding]:
+    """Report the signs that the game is in another database, and the backups that were spared because of them."""
+    diagnosis, findings = Diagnosis(), []
     with contextlib.suppress(StoreError):  # the database check reports one that cannot be read
-        if loss := await find_loss(settings):
-            return [Finding(LOST_DATA, Level.FAILED, str(loss))]
-    return []
-
-
-async def check_previous_database(settings: Settings) -> list[Finding]:
-    """Warn if DATABASE_URL names an empty database while the default SQLite file has players."""
-    default_settings = settings.model_copy(update={"database_url": None})
-    try:
-        previous_usage = await read_database_usage(default_settings.store_url)
-        if (
-            not previous_usage.may_have_players_for(settings.bot_id)
-            or (await read_database_usage(settings.store_url)).players
-        ):
-            return []
-    except StoreError:
-        return []  # the database check reports any problem with the configured database
-    detail = f"DATABASE_URL names a database without players, but the SQLite file in {settings.home} has some"
-    command = f"DATABASE_URL={shlex.quote(default_settings.store_url)} codemojex db copy TARGET_URL"
-    fix = f"to move them, stop the bot and run `{command}`"
-    return [Finding("previous database", Level.NOTE, detail, fix)]
+        diagnosis = await diagnose(settings)
+    if diagnosis.loss:
+        findings.append(Finding(LOST_DATA, Level.FAILED, str(diagnosis.loss)))
+    for folder, mismatch in (*list_spared(settings), *diagnosis.mismatches.items()):
+        findings.append(mismatch_finding(folder, mismatch, datetime.now(UTC)))
+    if diagnosis.previous_url:
+        detail = f"DATABASE_URL names a database without players, but the SQLite file in {settings.home} may have some"
+        command = f"DATABASE_URL={shlex.quote(diagnosis.previous_url)} codemojex db copy TARGET_URL"
+        findings.append(
+            Finding(
+                "previous database", Level.NOTE, detail, f"to move them, stop the bot and run `{command}`"
+            )
+        )
+    return findings

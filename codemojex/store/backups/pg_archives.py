@@ -27,6 +27,7 @@ from codemojex.store.version_table import Stamp
 _SPACE_CHECK_INTERVAL_S = 0.05
 _COPY_PATTERN = re.compile(rb"COPY \S+ .*FROM stdin;\n")
 _COPY_REVISION_PATTERN = re.compile(rb"COPY \S*\balembic_version .*FROM stdin;\n")
+_COPY_OWNER_PATTERN = re.compile(rb"COPY \S*\bdeployment \(id, bot_id, .*FROM stdin;\n")
 _NULL = "\\N"
 _END_OF_COPY = b"\\.\n"
 _SKIPPED_PREFIXES = (
@@ -77,15 +78,21 @@ def dump(url: URL, names: Iterable[str], file: Path) -> None:
         raise ClientProgramError(f"The backup failed ({reason}).{fix}")
 
 
-def validate(file: Path) -> str | None:
-    """Decompress a whole archive and return its schema revision, if any. Raises `DamagedBackup` unless it is intact."""
-    backup_revision = None
+def validate(file: Path) -> tuple[str | None, int | None]:
+    """Decompress a whole archive, and return its schema revision and its owner's id, each None if it has none.
+
+    Raises:
+        DamagedBackup: the archive is not intact.
+    """
+    backup_revision = owner = None
     with closing(_script_lines(file)) as lines:
         for line in lines:
             if _COPY_REVISION_PATTERN.fullmatch(line) and (row := next(lines)) != _END_OF_COPY:
                 values = row.decode(errors="replace").split()[:2]
                 backup_revision = Stamp.from_row(*(value for value in values if value != _NULL)).revision
-    return backup_revision
+            elif _COPY_OWNER_PATTERN.fullmatch(line) and (row := next(lines)) != _END_OF_COPY:
+                owner = int(value) if (value := row.split(b"\t")[1]).isdigit() else None
+    return backup_revision, owner
 
 
 def load(file: Path, connection: psycopg.Connection) -> None:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from datetime import datetime
 from pathlib import Path
 
 from sqlalchemy import URL, Connection
@@ -12,10 +13,12 @@ from sqlalchemy.exc import DBAPIError
 
 from codemojex.store import deployment, revision
 from codemojex.store.backups import access, pg_archives, sqlite_files, tables
-from codemojex.store.backups.errors import BadBackup, DamagedBackup, NotABackup
+from codemojex.store.backups.errors import BadBackup, DamagedBackup, InUse, NotABackup
 from codemojex.store.backups.transfer import transfer
-from codemojex.store.errors import SchemaAhead
+from codemojex.store.deployment import MAX_RECORD_GAP
+from codemojex.store.errors import SchemaAhead, StoreError
 from codemojex.store.urls import database_url, display_url
+from codemojex.store.usage import Usage, read_usage
 from codemojex.store.version_table import LAST_SINGLE_COLUMN_REVISION, read_revision
 
 
@@ -36,11 +39,32 @@ class RestoreResult:
     maintenance: bool = False
 
 
-def restore(url: str, file: Path, *, replace: bool = False) -> RestoreResult:
+@dataclass(frozen=True, slots=True)
+class _Request:
+    """The arguments of `restore`."""
+
+    target: URL
+    file: Path
+    replace: bool
+    on_other_owner: Callable[[int, int | None], None] | None
+    written_at: datetime | None
+
+
+def restore(
+    url: str,
+    file: Path,
+    *,
+    replace: bool = False,
+    on_other_owner: Callable[[int, int | None], None] | None = None,
+    written_at: datetime | None = None,
+) -> RestoreResult:
     """Replace the database's contents with a backup. A failure or crash leaves them unchanged.
 
     Args:
         replace: overwrite a database that has data or is damaged.
+        on_other_owner: is called with the database's and the backup's owner, before an intact game of another bot is
+            overwritten. If it raises an error, nothing is changed.
+        written_at: the restored database counts as last used at this time, unless its own is later.
 
     Raises:
         StoreError: the file is not an intact backup, or the database is in use, not empty or unavailable.
@@ -53,9 +77,9 @@ def restore(url: str, file: Path, *, replace: bool = False) -> RestoreResult:
         if path.exists() and path.samefile(file):
             raise BadBackup(f"{file} is the database itself, not a backup of it.")
 
-    header = _read_header(file)
+    header, request = _read_header(file), _Request(target, file, replace, on_other_owner, written_at)
     if header == sqlite_files.MAGIC:
-        return _restore_sqlite_file(target, file, replace)
+        return _restore_sqlite_file(request)
     if header.startswith(b"\x1f\x8b"):
         raise BadBackup(f"{file} is compressed; unpack it with gunzip first.")
     if not pg_archives.is_archive(header):
@@ -64,7 +88,7 @@ def restore(url: str, file: Path, *, replace: bool = False) -> RestoreResult:
         raise BadBackup(
             f"{file} is a PostgreSQL backup, but the configured database is {display_url(target)}."
         )
-    return _restore_archive(target, file, replace)
+    return _restore_archive(request)
 
 
 def _read_header(file: Path) -> bytes:
@@ -75,7 +99,8 @@ def _read_header(file: Path) -> bytes:
         raise BadBackup(f"Cannot read {file}: {error.strerror}.") from None
 
 
-def _restore_sqlite_file(target: URL, file: Path, replace: bool) -> RestoreResult:
+def _restore_sqlite_file(request: _Request) -> RestoreResult:
+    target, file, replace = request.target, request.file, request.replace
     with sqlite_files.open_backup(file) as backup:
         backup_revision = _known_revision(target, file, read_revision(backup))
         _require_complete(backup, file, backup_revision)
@@ -83,8 +108,13 @@ def _restore_sqlite_file(target: URL, file: Path, replace: bool) -> RestoreResul
             tables.count_rows(backup, "players"),
             _in_maintenance(backup, backup_revision),
         )
+        usage = read_usage(backup, count_up_to=1)
+        _check_owner(request, usage.bot_id)
+        written_at = _later_time(request, usage)
         if path := access.sqlite_path(target):
-            replaced_database = sqlite_files.restore(access.raw_connection(backup), path, replace=replace)
+            replaced_database = sqlite_files.restore(
+                access.raw_connection(backup), path, replace=replace, written_at=written_at
+            )
             return RestoreResult(
                 backup_revision,
                 players,
@@ -94,13 +124,18 @@ def _restore_sqlite_file(target: URL, file: Path, replace: bool) -> RestoreResul
             )
         with _transaction_with_tables_dropped(target, replace) as (tx, replaced_players):
             transfer(backup, tx, backup_revision)
+            if written_at:
+                deployment.set_written_at(tx, written_at)
         return RestoreResult(
             backup_revision, players, replaced_players=replaced_players, maintenance=in_maintenance
         )
 
 
-def _restore_archive(target: URL, file: Path, replace: bool) -> RestoreResult:
-    backup_revision = _known_revision(target, file, pg_archives.validate(file))
+def _restore_archive(request: _Request) -> RestoreResult:
+    target, file, replace = request.target, request.file, request.replace
+    archive_revision, owner = pg_archives.validate(file)
+    backup_revision = _known_revision(target, file, archive_revision)
+    _check_owner(request, owner)
     with _transaction_with_tables_dropped(target, replace) as (tx, replaced_players):
         pg_archives.load(file, access.raw_connection(tx))
         if _has_only_oldest_tables(tx):
@@ -108,11 +143,39 @@ def _restore_archive(target: URL, file: Path, replace: bool) -> RestoreResult:
         _require_complete(tx, file, backup_revision)
         if tables.HEARTBEATS_TABLE in tables.existing_names(tx):
             tx.exec_driver_sql("DELETE FROM heartbeats")
+        if written_at := _later_time(request, read_usage(tx, count_up_to=1)):
+            deployment.set_written_at(tx, written_at)
         tables.analyze(tx)
         players, in_maintenance = tables.count_rows(tx, "players"), _in_maintenance(tx, backup_revision)
         return RestoreResult(
             backup_revision, players, replaced_players=replaced_players, maintenance=in_maintenance
         )
+
+
+def _check_owner(request: _Request, backup_owner: int | None) -> None:
+    """Call ``on_other_owner`` if the restore would overwrite an intact game of another bot."""
+    if not request.replace or request.on_other_owner is None or revision.is_missing(request.target):
+        return
+    try:
+        with access.transaction(request.target, exclusive=True) as tx:
+            usage = read_usage(tx, count_up_to=1)
+            if not usage.players or usage.bot_id is None or usage.bot_id == backup_owner:
+                return
+            if tx.dialect.name == "sqlite" and not sqlite_files.is_intact(access.raw_connection(tx)):
+                return  # the restore moves its files aside
+            access.require_no_clients(tx)  # the copy would miss their later writes
+    except InUse:
+        raise
+    except (StoreError, UnicodeDecodeError):
+        return  # a database that cannot be read must not prevent the restore
+    request.on_other_owner(usage.bot_id, backup_owner)
+
+
+def _later_time(request: _Request, backup: Usage) -> datetime | None:
+    """Return the time to record in the restored database, or None to keep the backup's."""
+    if request.written_at and backup.written_at and request.written_at > backup.written_at + MAX_RECORD_GAP:
+        return request.written_at
+    return None
 
 
 def _has_only_oldest_tables(tx: Connection) -> bool:

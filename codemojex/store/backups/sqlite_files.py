@@ -89,8 +89,10 @@ def _connect_read_only(file: Path) -> sqlite3.Connection:
     return sqlite3.connect(f"{file.as_uri()}?{mode}", uri=True)
 
 
-def restore(backup: sqlite3.Connection, path: Path, *, replace: bool) -> ReplacedDatabase:
-    """Overwrite the database at ``path``, or move it aside if it is damaged."""
+def restore(
+    backup: sqlite3.Connection, path: Path, *, replace: bool, written_at: datetime | None
+) -> ReplacedDatabase:
+    """Overwrite the database at ``path``, or move it aside if it is damaged. ``written_at`` replaces the backup's."""
     url = access.sqlite_url(path)
     with access.translate_driver_errors(url):
         with closing(
@@ -103,11 +105,11 @@ def restore(backup: sqlite3.Connection, path: Path, *, replace: bool) -> Replace
                 if replace and "players" in _table_names(target):
                     ((players,),) = target.execute("SELECT count(*) FROM players")
                 target.execute("COMMIT")
-                _overwrite(target, backup)
+                _overwrite(target, backup, written_at)
                 return ReplacedDatabase(players)
         if not replace:
             raise BadBackup(f"The database at {path} is damaged; add --replace to move it aside and restore.")
-        return ReplacedDatabase(damaged_files=_replace_damaged(backup, path))
+        return ReplacedDatabase(damaged_files=_replace_damaged(backup, path, written_at))
 
 
 def _has_data(database: sqlite3.Connection) -> bool:
@@ -121,18 +123,27 @@ def _has_data(database: sqlite3.Connection) -> bool:
     )
 
 
-def _overwrite(target: sqlite3.Connection, backup: sqlite3.Connection) -> None:
+def _overwrite(target: sqlite3.Connection, backup: sqlite3.Connection, written_at: datetime | None) -> None:
     backup.backup(target)  # one transaction, which SQLite rolls back after a crash
     if target.execute("SELECT 1 FROM sqlite_master WHERE name = ?", [tables.HEARTBEATS_TABLE]).fetchall():
         target.execute("DELETE FROM heartbeats")
-        target.commit()
+    if written_at:
+        target.execute(
+            "UPDATE deployment SET written_at = ?", [f"{written_at.astimezone(UTC):%Y-%m-%d %H:%M:%S.%f}"]
+        )
+    target.commit()
+
+
+def is_intact(database: sqlite3.Connection) -> bool:
+    """Return whether a database passes SQLite's quick check. Gross damage raises an error instead."""
+    return database.execute("PRAGMA quick_check(1)").fetchall() == [("ok",)]
 
 
 def _lock_and_check(target: sqlite3.Connection, path: Path) -> bool:
     """Lock a database and return whether it is intact."""
     try:
         access.lock_file(target, access.sqlite_url(path))
-        return target.execute("PRAGMA quick_check(1)").fetchall() == [("ok",)]
+        return is_intact(target)
     except UnicodeDecodeError:
         return False
     except sqlite3.DatabaseError as error:
@@ -141,7 +152,7 @@ def _lock_and_check(target: sqlite3.Connection, path: Path) -> bool:
         raise
 
 
-def _replace_damaged(backup: sqlite3.Connection, path: Path) -> Path:
+def _replace_damaged(backup: sqlite3.Connection, path: Path, written_at: datetime | None) -> Path:
     original_stat = path.stat()
     with path.open("r+b") as damaged_file, staged_file(path) as temp_file:
         try:
@@ -150,7 +161,7 @@ def _replace_damaged(backup: sqlite3.Connection, path: Path) -> Path:
         except (BlockingIOError, PermissionError):
             raise InUse(access.sqlite_url(path), "another process has it open") from None
         with closing(sqlite3.connect(temp_file)) as restored_database:
-            _overwrite(restored_database, backup)
+            _overwrite(restored_database, backup, written_at)
         with suppress(PermissionError):  # after a restore by root, the bot must still own its database
             temp_file.chmod(original_stat.st_mode)
             os.chown(temp_file, original_stat.st_uid, original_stat.st_gid)

@@ -14,6 +14,7 @@ from typing import BinaryIO
 import structlog
 
 from codemojex.upkeep.backups.catalog import Catalog, Entry, catalog_file
+from codemojex.upkeep.backups.spared import Mismatch, add_spared
 
 log = structlog.get_logger(__name__)
 
@@ -85,6 +86,12 @@ class BackupFolder:
                 catalog.backups.remove(entry)
             except OSError as error:  # this must not prevent new backups
                 log.warning("cannot delete an old backup", event_key="backup.delete_failed", error=str(error))
+        self.save(catalog)
+
+    def spare(self, catalog: Catalog, mismatch: Mismatch) -> None:
+        """Take backups out of rotation permanently."""
+        add_spared(self.path, self._bot_id, mismatch)  # first, so that a kill leaves no file unlisted
+        catalog.backups = [entry for entry in catalog.backups if entry not in mismatch.backups]
         self.save(catalog)
 
     def _unused_name(self, at: datetime) -> str:

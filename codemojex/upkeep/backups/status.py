@@ -9,6 +9,7 @@ from pathlib import Path
 
 from codemojex.config.settings import Settings
 from codemojex.upkeep.backups.catalog import INTERVAL, Failure, read_catalog
+from codemojex.upkeep.backups.spared import Mismatch, read_spared
 
 # Long enough for a large backup, several retries, or another machine to take over.
 _OVERDUE_AFTER = timedelta(hours=6)
@@ -47,6 +48,9 @@ def read_status(settings: Settings, now: datetime) -> BackupStatus:
         return BackupStatus(folder, failure=failure, read_error=f"Cannot read {folder}: {error.strerror}.")
     if folder is None or catalog is None:
         return BackupStatus(folder, failure=failure)
+    catalog.backups += [
+        entry for path, each in list_spared(settings) if path == folder for entry in each.backups
+    ]
     latest, last_good_at = catalog.latest(now), catalog.last_good_at(now)
     delay = now - catalog.created_at if last_good_at is None else abs(now - last_good_at) - INTERVAL
     return BackupStatus(
@@ -56,6 +60,26 @@ def read_status(settings: Settings, now: datetime) -> BackupStatus:
         is_overdue=delay > _OVERDUE_AFTER,
         failure=failure or catalog.failure,
     )
+
+
+def backup_folders(settings: Settings, *, is_bot_known: bool = True) -> list[Path]:
+    """Return the folders that may hold backups of the configured database.
+
+    A command that reads the wrong settings file, or none, still finds the default database, so the default folder
+    counts too. If the bot is unknown, BACKUP_DIR does not count, because its backups may be another bot's.
+    """
+    configured = settings.backup_folder if is_bot_known else None
+    default = settings.default_backup_folder if settings.database_url is None else None
+    return list(dict.fromkeys(filter(None, (configured, default))))
+
+
+def list_spared(settings: Settings) -> list[tuple[Path, Mismatch]]:
+    """Return the spared backups that this process can see, each with its folder. This blocks on the file system."""
+    found: list[tuple[Path, Mismatch]] = []
+    for folder in backup_folders(settings):
+        with contextlib.suppress(OSError):
+            found += [(folder, mismatch) for mismatch in read_spared(folder, settings.bot_id)]
+    return found
 
 
 def set_fallback_failure(settings: Settings, failure: Failure | None) -> None:
