@@ -49,7 +49,7 @@ from codemojex.play.context.rate_limits import Refusal
 from codemojex.play.outbox.buttons import Answer, CallbackAnswer, MessageDeletion
 from codemojex.play.people import players
 from codemojex.play.rooms import members
-from codemojex.store.deployment import record_write_check
+from codemojex.store.deployment import wait_for_standby
 from codemojex.store.engine import TryAgain, is_outage
 from codemojex.store.locks import lock_players_and_groups
 from codemojex.store.pipelining import run_both, run_pipelined
@@ -112,9 +112,7 @@ class Batch:
         self.session.cache.expected_sender_ids = _text_sender_ids(self.raws)
         pending_updates = self._deduplicate()
         if not pending_updates:
-            # The first commit of these updates may not have reached a synchronous standby yet. PostgreSQL waits for the
-            # standby only in a transaction that writes.
-            record_write_check(self.tx, self.session.now)
+            wait_for_standby(self.tx)  # it may not have the first commit of these duplicates yet
         remaining_updates = []
         for pending in pending_updates:
             if (outcome := screen(self.session, self.router, pending)) is None:

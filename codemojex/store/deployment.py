@@ -49,6 +49,11 @@ def record_write_check(tx: Connection, now: datetime) -> bool:
     return bool(tx.execute(query.returning(stored)).scalar_one() == now)
 
 
+def wait_for_standby(tx: Connection) -> None:
+    """Rewrite the row unchanged. PostgreSQL waits for a synchronous standby only in a transaction that writes."""
+    tx.execute(deployment.update().values(bot_id=deployment.c.bot_id))
+
+
 def written_at(tx: Connection) -> datetime | None:
     """Return the game time that a running process last recorded."""
     return tx.execute(select(deployment.c.written_at)).scalar_one_or_none()

@@ -11,9 +11,9 @@ from sqlalchemy import text
 import emq
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
-from codemojex.store import backups, postgres, revision
+from codemojex.store import backups, deployment, postgres, revision
 from codemojex.store.engine import StoreDown, open_store
-from tests.support.intake import ADA, NEAR, IntakeHarness
+from tests.support.intake import ADA, BOT_ID, NEAR, IntakeHarness
 from tests.support.switchover import Fate, Route, query, replicated
 from tests.support.waiting import running, until
 
@@ -70,6 +70,7 @@ async def test_update_is_not_acknowledged_as_a_duplicate_before_the_standby_has_
     """A commit that stops waiting for the standby, as ours do at their deadline, is visible on the primary."""
     revision.upgrade(pair.url)
     async with aclosing(open_store(pair.url)) as store:
+        await store.transact(lambda tx: deployment.claim_owner(tx, BOT_ID))
         harness = IntakeHarness(store)
         await harness.private(ADA, "/new")
         guess = harness.message(ADA, NEAR)
