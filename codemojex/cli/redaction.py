@@ -11,7 +11,9 @@ _URL_PATTERN = re.compile(
     rf"(?P<scheme>[\w+]+://)(?:(?P<user>[^:/?#@]*:)?(?P<password>[^?]*)@)?(?P<hosts>{_HOST_PATTERN}(?:,{_HOST_PATTERN})*)"
     r"(?P<path>/[^?#@=]*)?(?:\?(?P<query>[^@]*))?"
 )
-_PUBLIC_OPTION = re.compile(r"(?:db|host|port|ssl|sslmode|ssl_cert_reqs|pgbouncer|\w*timeout)=[\w./,-]*")
+_PUBLIC_OPTION = re.compile(
+    r"(?:db|host|port|ssl|sslmode|ssl_cert_reqs|pgbouncer|target_session_attrs|\w*timeout)=[\w./,-]*"
+)
 
 
 def redact_url(url: str, *, secret_path: bool = False) -> str:

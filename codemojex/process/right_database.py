@@ -26,9 +26,9 @@ from codemojex.process.connections import read_database_usage
 from codemojex.store.errors import MalformedDatabaseUrl, SchemaMissing, StoreError
 from codemojex.store.urls import database_url, display_url
 from codemojex.store.usage import Usage
-from codemojex.upkeep.backups.catalog import Catalog, catalog_file, read_catalog
+from codemojex.upkeep.backups.catalog import Catalog, Entry, catalog_file, read_catalog
 from codemojex.upkeep.backups.folder import BackupFolder
-from codemojex.upkeep.backups.spared import Mismatch, dated_backups, find_mismatch
+from codemojex.upkeep.backups.spared import Mismatch, dated_backups, find_mismatch, read_spared
 from codemojex.upkeep.backups.status import backup_folders
 
 log = structlog.get_logger(__name__)
@@ -75,8 +75,13 @@ async def diagnose(settings: Settings, previous_urls: Sequence[str] | None = Non
         previous_urls = [settings.model_copy(update={"database_url": None}).store_url]
     previous_url, previous_usage = await _find_players(previous_urls, settings.bot_id)
     outdated = list(_find_mismatches(catalogs, previous_url, previous_usage).values()) if previous_url else []
-    loss = _describe_loss(settings, catalogs, outdated) if catalogs and not usage.is_used else None
-    return Diagnosis(loss, mismatches, None if outdated else previous_url)
+    newest = await asyncio.to_thread(_newest_backup, catalogs, bot_id)
+    if newest and not usage.is_used:
+        # If the newest backup was taken of the configured database, the game had already left the previous one.
+        has_left = outdated or newest[1].database == display_url(database_url(settings.store_url))
+        loss = _describe_loss(settings, newest[0] / newest[1].name, outdated)
+        return Diagnosis(loss, mismatches, None if has_left else previous_url)
+    return Diagnosis(None, mismatches, None if outdated else previous_url)
 
 
 async def require_database(settings: Settings) -> None:
@@ -135,20 +140,32 @@ async def allow_new_game(settings: Settings) -> list[Path]:
             f"The database at {display_url(database_url(settings.store_url))} already holds a game, which "
             "--new-game never deletes. Leave out the option, or set DATABASE_URL to an empty database."
         )
-    folders = list(_read_catalogs(backup_folders(settings), settings.bot_id))
+    catalogs = _read_catalogs(backup_folders(settings), settings.bot_id)
+    folders = [folder for folder in catalogs if _newest_backup({folder: catalogs[folder]}, settings.bot_id)]
     for folder in folders:
         catalog_file(folder, str(settings.bot_id)).unlink(missing_ok=True)
     return folders
 
 
 def _read_catalogs(folders: list[Path], bot_id: int | None) -> dict[Path, Catalog]:
-    """Return the catalogs that list a backup, by folder."""
+    """Return the bot's catalog in each folder that has one."""
     catalogs = {}
     for folder in folders:
         with contextlib.suppress(OSError):  # the game must be able to start without the disk of its backups
-            if (catalog := read_catalog(folder, bot_id)) and catalog.backups:
+            if catalog := read_catalog(folder, bot_id):
                 catalogs[folder] = catalog
     return catalogs
+
+
+def _newest_backup(catalogs: dict[Path, Catalog], bot_id: int | None) -> tuple[Path, Entry] | None:
+    """Return a folder and its newest backup. Spared backups count if none is left in rotation."""
+    for folder, catalog in catalogs.items():
+        with contextlib.suppress(OSError):
+            if entries := catalog.backups or [
+                e for each in read_spared(folder, bot_id) for e in each.backups
+            ]:
+                return folder, entries[-1]
+    return None
 
 
 def _find_mismatches(catalogs: dict[Path, Catalog], url: str, usage: Usage) -> dict[Path, Mismatch]:
@@ -175,10 +192,7 @@ async def _find_players(urls: Sequence[str], bot_id: int | None) -> tuple[str | 
     return None, Usage()
 
 
-def _describe_loss(
-    settings: Settings, catalogs: dict[Path, Catalog], outdated: list[Mismatch]
-) -> DatabaseLost:
-    folder, catalog = next(iter(catalogs.items()))
+def _describe_loss(settings: Settings, backup: Path, outdated: list[Mismatch]) -> DatabaseLost:
     warning = (
         f"Another database has players, but may be out of date: {outdated[0].describe()}. "
         if outdated
@@ -187,6 +201,6 @@ def _describe_loss(
     return DatabaseLost(
         f"The database at {display_url(database_url(settings.store_url))} is missing or empty, but this bot has "
         f"backups of a game. If the game is elsewhere, mount its disk or correct DATABASE_URL. {warning}"
-        f"To recover the game, run `codemojex restore {shlex.quote(str(folder / catalog.backups[-1].name))}`. "
+        f"To recover the game, run `codemojex restore {shlex.quote(str(backup))}`. "
         "To start afresh and keep the old backups, run `codemojex db upgrade --new-game`."
     )

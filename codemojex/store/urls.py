@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import re
 import sqlite3
 
@@ -34,7 +35,8 @@ def database_url(text: str) -> URL:
     if location.count("@") > 1 and not location.startswith("/"):
         # Otherwise part of the password would be parsed as the host name, which appears in error messages.
         raise MalformedDatabaseUrl(
-            "DATABASE_URL must have only one @, before the host. Percent-encode any other as %40."
+            "DATABASE_URL must have only one @, before the host. Percent-encode any other as %40. "
+            "To name two hosts, write user:password@host:port,host:port/database."
         )
     try:
         url = _parse(text.strip())
@@ -54,15 +56,24 @@ def display_url(url: URL) -> str:
     """Return the URL for display, without its password and options."""
     if url.get_backend_name() == "sqlite":
         return f"sqlite:///{url.database or ''}"  # SQLAlchemy would percent-encode the path
+    if not url.host and ("," in (hosts := url.query.get("host", "")) or isinstance(hosts, tuple)):
+        _, options = url.get_dialect()().create_connect_args(url)
+        ports = itertools.cycle(str(options.get("port", "")).split(","))
+        addresses = (
+            URL.create("", host=host, port=int(port) if port else None).render_as_string().removeprefix("://")
+            for host, port in zip(options["host"].split(","), ports, strict=False)
+        )
+        login, _, database = url.set(query={}).render_as_string(hide_password=True).rpartition("/")
+        return f"{login}{','.join(addresses)}/{database}"
     return url.set(query={}).render_as_string(hide_password=True)
 
 
 def _parse(text: str) -> URL:
     """Like `make_url`, but also accept libpq's list of hosts with their ports, as in ``//a:5432,b:5433/game``."""
     parts = _HOST_LIST.fullmatch(text)
-    if parts is None or ":" not in parts["hosts"].rpartition(",")[0]:
+    if parts is None or not re.search(r":.*,|\s", parts["hosts"]):
         return make_url(text)
-    hosts = [make_url(f"postgresql://{address}") for address in parts["hosts"].split(",")]
+    hosts = [make_url(f"postgresql://{address.strip()}") for address in parts["hosts"].split(",")]
     return make_url(parts["start"] + parts["end"]).update_query_dict(
         {
             "host": ",".join(each.host or "" for each in hosts),

@@ -56,7 +56,7 @@ class Bot:
             catalog = self.backups.load(now := at or datetime.now(UTC))
             self.backups.prepare_partial()
             backups.back_up(url or self.url, self.backups.partial_file, require_pg_dump=False)
-            entry = self.backups.add(catalog, now)
+            entry = self.backups.add(catalog, now, url or self.url)
             self.backups.rotate(catalog, kept)
         return self.backups.path / entry.name
 

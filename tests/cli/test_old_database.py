@@ -131,7 +131,8 @@ async def test_return_to_the_right_database_spares_both_sets_and_advises_no_comm
 
     assert spared(bot) == [*right_files, *wrong_files]
     first, second = await doctor(bot, DATABASE_URL=right_url)
-    assert (bot.url in first["seen"], right_url in second["seen"]) == (True, True)
+    assert f"{right_files[-1].name} (of {right_url})" in first["seen"]
+    assert f"{wrong_files[-1].name} (of {bot.url})" in second["seen"]
     assert "codemojex restore" not in await bot.run("init", DATABASE_URL=right_url)
 
 
@@ -145,6 +146,32 @@ async def test_abandoned_file_is_not_offered_in_place_of_a_lost_database(bot, tm
 
     assert ("db copy" in output, f"codemojex restore {newest}" in output) == (False, True)
     assert all(f"{days_ago(day):%Y-%m-%d}" in output for day in (9, 1))
+
+
+@on_default_database
+async def test_abandoned_file_is_not_offered_if_the_lost_database_was_backed_up_minutes_after_it(
+    bot, tmp_path
+):
+    url = f"sqlite:///{tmp_path}/right"
+    bot.record_time(days_ago(1))
+    await bot.run("db", "copy", url)
+    play(bot, 1, url=url)
+    (tmp_path / "right").unlink()
+
+    assert "db copy" not in await bot.run("init", code=1, DATABASE_URL=url)
+
+
+@on_default_database
+async def test_spared_backups_show_that_an_empty_database_is_lost(bot):
+    _, newest = play(bot, 2, 1)
+    bot.record_time(days_ago(3))
+    await start(bot)
+    bot.lose("deleted")
+
+    assert f"codemojex restore {newest}" in await bot.run("db", "upgrade", code=1)
+
+    await bot.run("db", "upgrade", "--new-game")
+    assert await doctor(bot, "lost data") == []
 
 
 @on_default_database

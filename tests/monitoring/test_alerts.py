@@ -113,7 +113,7 @@ def _miniapp_error(reason: str) -> Trigger:
     return trigger
 
 
-_CHECKS = ("disk", "backups", "webhook", "mini app", "certificate")
+_CHECKS = ("disk", "backups", "old database", "webhook", "mini app", "certificate")
 
 
 def _checks(failing: str = "") -> SimpleNamespace:

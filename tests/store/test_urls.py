@@ -24,6 +24,8 @@ from codemojex.store.urls import database_url, display_url
             "postgresql+psycopg:///game?host=%3A%3A1%2Cb&port=1%2C&sslmode=require",
         ),
         ("postgres://[::1],[::2]/game", "postgresql+psycopg:///game?host=%3A%3A1%2C%3A%3A2&port=%2C"),
+        ("postgres://a, b/game", "postgresql+psycopg:///game?host=a%2Cb&port=%2C"),
+        ("postgres://a:1, b:2/game", "postgresql+psycopg:///game?host=a%2Cb&port=1%2C2"),
         ("postgres://a,b:2/game", "postgresql+psycopg://a,b:2/game"),
         (" postgresql://host/game\n", "postgresql+psycopg://host/game"),
     ],
@@ -63,6 +65,12 @@ def test_invalid_url_error_has_the_fix_but_no_password(text, fix):
     assert "s3cret" not in message
     assert raised.value.__cause__ is None
     assert raised.value.__suppress_context__ or raised.value.__context__ is None
+
+
+@pytest.mark.parametrize("location", ["a:1,[::1]:2/game", "/game?host=a,::1&port=1,2"])
+def test_several_hosts_are_shown(location):
+    url = database_url(f"postgresql://ada:s3cret@{location}")
+    assert display_url(url) == "postgresql+psycopg://ada:***@a:1,[::1]:2/game"
 
 
 def test_a_url_is_shown_without_its_password_and_options():

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 from datetime import datetime, timedelta
+from itertools import groupby
 from pathlib import Path
 
 from codemojex.config.settings import Settings
@@ -23,9 +24,9 @@ OLD_DATABASE = "old database"
 # Spared backups may be kept for months. A warning that lasted as long would suppress the alert about the next mistake.
 _WARN_OF_MISMATCH_FOR = timedelta(days=1)
 _MISMATCH_FIX = (
-    "check DATABASE_URL first, and correct it if it names the wrong database. The right database can also be older "
-    "than the wrong one's backups: it then needs no restore, which would overwrite it. Restore a spared backup only "
-    "if its data exists nowhere else. Delete the spared files when you no longer need them"
+    "check DATABASE_URL first, because players may be seeing old data. If it is wrong, correct it and restart. If it "
+    "is right and only the backups come from a wrong database, restore nothing. Restore a spared backup only if the "
+    "right database is gone or has been set back. Delete the spared files when you no longer need them"
 )
 
 _FIX_BY_DISK = {
@@ -84,7 +85,10 @@ def _format_size(size_bytes: int) -> str:
 
 def mismatch_finding(folder: Path, mismatch: Mismatch, now: datetime) -> Finding:
     """Report backups that were found to be newer than the database. After a day, the warning becomes a note."""
-    names = ", ".join(entry.name for entry in mismatch.backups)
+    names = "; ".join(
+        ", ".join(entry.name for entry in entries) + (f" (of {source})" if source else "")
+        for source, entries in groupby(mismatch.backups, lambda entry: entry.database)
+    )
     detail = f"on {mismatch.at:%Y-%m-%d}, {mismatch.describe()}. The bot spares the newer backups in {folder}: {names}"
     is_recent = abs(now - mismatch.at) < _WARN_OF_MISMATCH_FOR
     return (EarlyWarning if is_recent else Finding)(OLD_DATABASE, Level.NOTE, detail, _MISMATCH_FIX)

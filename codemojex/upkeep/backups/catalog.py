@@ -51,11 +51,12 @@ class Failure(JsonFile):
 
 
 class Entry(BaseModel):
-    """One verified backup. ``at`` is the time of its snapshot."""
+    """One verified backup. ``at`` is the time of its snapshot, and ``database`` its source, unless that is unknown."""
 
     name: str = Field(pattern=r"^codemojex-[\w-]+\.backup$")
     at: AwareDatetime
     size_bytes: int
+    database: str | None = None
 
 
 class Catalog(JsonFile):

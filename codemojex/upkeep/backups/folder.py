@@ -13,6 +13,7 @@ from typing import BinaryIO
 
 import structlog
 
+from codemojex.store.urls import database_url, display_url
 from codemojex.upkeep.backups.catalog import Catalog, Entry, catalog_file
 from codemojex.upkeep.backups.spared import Mismatch, add_spared
 
@@ -66,9 +67,10 @@ class BackupFolder:
         with contextlib.suppress(FileNotFoundError):
             shutil.rmtree(self.partial_file.parent)
 
-    def add(self, catalog: Catalog, at: datetime) -> Entry:
-        """Name and list the verified `partial_file`."""
-        entry = Entry(name=self._unused_name(at), at=at, size_bytes=self.partial_file.stat().st_size)
+    def add(self, catalog: Catalog, at: datetime, url: str) -> Entry:
+        """Name and list the verified `partial_file`, which is a backup of the database at ``url``."""
+        size_bytes, database = self.partial_file.stat().st_size, display_url(database_url(url))
+        entry = Entry(name=self._unused_name(at), at=at, size_bytes=size_bytes, database=database)
         # List the file first. After a kill, an entry without a file is dropped, but a file without an entry would
         # never be rotated.
         catalog.backups.append(entry)

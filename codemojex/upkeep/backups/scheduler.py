@@ -139,7 +139,7 @@ class BackupScheduler:
                 await asyncio.to_thread(self._begin_attempt, catalog, at)
                 url = self._settings.store_url
                 await snapshot.write_snapshot(url, folder.partial_file, watched_folders, lock_descriptor)
-                entry = await asyncio.to_thread(folder.add, catalog, at)
+                entry = await asyncio.to_thread(folder.add, catalog, at, url)
         finally:
             await asyncio.to_thread(folder.remove_partial)
         catalog.forget_attempts()
