@@ -13,6 +13,7 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store import backups, deployment, postgres, revision
 from codemojex.store.engine import StoreDown, open_store
+from tests.store.backups.support import add_player
 from tests.support.intake import ADA, BOT_ID, NEAR, IntakeHarness
 from tests.support.switchover import Fate, Route, query, replicated
 from tests.support.waiting import running, until
@@ -36,9 +37,11 @@ async def test_writable_host_is_preferred_by_every_kind_of_connection(pair, tmp_
     url = f"postgresql://postgres@{standby},{primary}/postgres"
 
     revision.upgrade(url)
+    query(pair.new, "SELECT pg_wal_replay_pause()")
+    add_player(str(pair.old.url.set(drivername="postgresql+psycopg")), ADA)
     backups.back_up(url, tmp_path / "backup")
-    backups.restore(url, tmp_path / "backup", replace=True)
 
+    assert backups.restore(url, tmp_path / "backup", replace=True).players == 1
     assert await port_of(url) == pair.old.url.port
     assert await port_of(f"{url}?target_session_attrs=any") == pair.new.url.port
     monkeypatch.setenv("PGTARGETSESSIONATTRS", "standby")

@@ -18,7 +18,7 @@ from sqlalchemy import text
 
 import emq
 from codemojex.bot.router import UpdateOutcome
-from codemojex.monitoring import health, metrics
+from codemojex.monitoring import health
 from codemojex.monitoring.findings import Finding, Level
 from codemojex.monitoring.queries.backlog import Backlog
 from codemojex.store import heartbeats
@@ -94,7 +94,7 @@ def _leases(scene: Scene, **counts: int) -> None:
 
 def _fill_disk(scene: Scene) -> None:
     usage = namedtuple("usage", "total used free")
-    scene.patch.setattr(metrics.shutil, "disk_usage", lambda _: usage(9, 9, 0))
+    scene.patch.setattr("shutil.disk_usage", lambda _: usage(9, 9, 0))
 
 
 async def _heartbeats(scene: Scene, seen_s: float) -> None:
