@@ -197,6 +197,7 @@ _NO_JOBS = Counts(0, 0, 0, 0)
 METRIC_TRIGGERS: dict[tuple[str, ...], Trigger] = {
     ("codemojex_burst_held",): _set("bursts.held", lambda: lambda: 1),
     ("codemojex_chats_waiting",): _set("outbound.notifier.waiting", lambda: lambda: 1),
+    ("codemojex_check_failing", "old database"): _set("checks", _checks("old database")),
     ("codemojex_database_repeats_total",): _set("store.counts.repeated", 1),
     ("codemojex_games_settled_total",): _set("worker.counts.settled", 1),
     ("codemojex_guesses_enqueued_total", "duplicate"): _set("bursts.counts.duplicate", 1),
