@@ -78,8 +78,9 @@ async def diagnose(settings: Settings, previous_urls: Sequence[str] | None = Non
     newest = await asyncio.to_thread(_newest_backup, catalogs, bot_id)
     if newest and not usage.is_used:
         # If the newest backup was taken of the configured database, the game had already left the previous one.
-        has_left = outdated or newest[1].database == display_url(database_url(settings.store_url))
-        loss = _describe_loss(settings, newest[0] / newest[1].name, outdated)
+        folder, entry = newest
+        has_left = outdated or entry.database == display_url(database_url(settings.store_url))
+        loss = _describe_loss(settings, folder / entry.name, outdated)
         return Diagnosis(loss, mismatches, None if has_left else previous_url)
     return Diagnosis(None, mismatches, None if outdated else previous_url)
 
@@ -160,11 +161,12 @@ def _read_catalogs(folders: list[Path], bot_id: int | None) -> dict[Path, Catalo
 def _newest_backup(catalogs: dict[Path, Catalog], bot_id: int | None) -> tuple[Path, Entry] | None:
     """Return a folder and its newest backup. Spared backups count if none is left in rotation."""
     for folder, catalog in catalogs.items():
-        with contextlib.suppress(OSError):
-            if entries := catalog.backups or [
-                e for each in read_spared(folder, bot_id) for e in each.backups
-            ]:
-                return folder, entries[-1]
+        entries = catalog.backups
+        if not entries:
+            with contextlib.suppress(OSError):
+                entries = [entry for mismatch in read_spared(folder, bot_id) for entry in mismatch.backups]
+        if entries:
+            return folder, entries[-1]
     return None
 
 
