@@ -190,7 +190,8 @@ class Screen:
             except EOFError:
                 return
             self._cancel_quit()
-            for line in input_text.splitlines():
+            # prompt_toolkit reads invalid bytes as lone surrogates, which no Telegram message can contain.
+            for line in input_text.encode(errors="surrogateescape").decode(errors="replace").splitlines():
                 if is_quit(line):
                     return
                 await self._before_line(line)
@@ -215,7 +216,7 @@ class Screen:
         text, note = prepare(line, self._letters)
         if not text:
             return
-        self._help_pending = self._help_pending or text.split("@")[0].split()[0] == "/help"
+        self._help_pending = self._help_pending or text.split()[0].partition("@")[0] == "/help"
         async with in_terminal():
             self._output.echo(text)
             if note:

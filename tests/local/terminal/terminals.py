@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import random
 import re
 import threading
 from collections.abc import Callable
@@ -23,6 +24,14 @@ CHOICES = {
 }
 _CURSOR_QUERY = "\x1b[6n"
 """The escape sequence that requests the cursor position. Every real terminal answers it."""
+
+
+def odd_lines() -> list[bytes]:
+    """Return lines that no parser expects: the start of each syntax, unusual characters, and seeded mixtures."""
+    words = "@ @codemojex_bot / /press /pin /guess /join t.me/x?start= 0 1 abc apple [/b] {x} 🍎 🎲 ² İ \u200d \u202e"
+    parts = [*(word.encode() for word in words.split()), b" ", "\u2028".encode(), b"\xff", b"\xed\xa0\x80"]
+    rng = random.Random(1)
+    return parts + [b"".join(rng.choices(parts, k=3)) for _ in range(20)]
 
 
 async def chat_over_pipe(echo: EchoBot, you: Person, typed: bytes, folder: Path) -> tuple[int, str]:
@@ -59,8 +68,8 @@ class Terminal:
             for _ in range(data.count(_CURSOR_QUERY)):
                 self.press("\x1b[9;1R")
 
-    def press(self, keys: str) -> None:
-        os.write(self._master, keys.encode())
+    def press(self, keys: str | bytes) -> None:
+        os.write(self._master, keys.encode() if isinstance(keys, str) else keys)
 
     @property
     def text(self) -> str:

@@ -19,9 +19,10 @@ from codemojex.local.terminal import ChatContext, chat
 from codemojex.texts.console import console
 from codemojex.texts.symbols import vocabulary
 from tests.local.terminal.conftest import KEYS, EchoBot
-from tests.local.terminal.terminals import CHOICES, Terminal
+from tests.local.terminal.terminals import CHOICES, Terminal, odd_lines
 from tests.support.system_clock import advance_event_loop
 from tests.support.timers import NEVER_S, PATIENT_S
+from tests.support.waiting import until
 from tests.system.messages import english
 
 pytestmark = pytest.mark.slow
@@ -257,6 +258,16 @@ async def test_an_empty_line_sends_nothing(echo: EchoBot, you: Person) -> None:
         terminal.press("\r  \rhi\r")
         await terminal.wait_for("you said hi")
         assert echo.received == ["hi"]
+
+
+async def test_no_typed_line_ends_the_chat(echo: EchoBot, you: Person) -> None:
+    async with running_chat(echo, you) as (terminal, chat_task):
+        for line in [*odd_lines(), b"the end"]:
+            terminal.press(line + b"\r")
+        await until(lambda: "the end" in echo.received or chat_task.done())
+
+        assert not chat_task.done(), chat_task.result()
+        assert "@codemojex_bot" in echo.received
 
 
 async def test_a_pasted_block_is_sent_line_by_line(echo: EchoBot, you: Person) -> None:
