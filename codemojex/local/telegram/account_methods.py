@@ -117,7 +117,11 @@ def get_chat_administrators(world: World, values: Values) -> list[Raw]:
     if chat.kind == "private":
         raise bad_request("there are no administrators in the private chat")
     admins = sorted(
-        ((status, user) for user, status in chat.members.items() if status.admin),
+        (
+            (status, user)
+            for user, status in chat.members.items()
+            if status.admin and user not in chat.anonymous
+        ),
         key=lambda each: each[0] is not Status.CREATOR,
     )
     members = [chat_member(chat, world.users[user].raw(), status) for status, user in admins]

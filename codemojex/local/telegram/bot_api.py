@@ -33,6 +33,7 @@ from codemojex.local.telegram.files import Upload, make_upload, resolve_attachme
 from codemojex.local.telegram.parameters import Reader, Values, array, integer
 from codemojex.local.telegram.rate_limits import MAX_HOLD_S, Budgets
 from codemojex.local.telegram.refusals import CannotDo, Refusal, bad_request
+from codemojex.local.telegram.versions import as_sent_by
 from codemojex.local.telegram.world import World
 from codemojex.net.http_server import media_type
 
@@ -234,7 +235,8 @@ class BotApi:
                 return 200, {"ok": True, "result": await self._poll(values)}
             if method.sends and "chat_id" in values:
                 await self._apply_rate_limits(values["chat_id"])
-            return 200, {"ok": True, "result": method.run(self.world, values)}
+            result = as_sent_by(self.world.options.api_version, method.run(self.world, values))
+            return 200, {"ok": True, "result": result}
         except Refusal as refusal:
             return _error_reply(refusal)
         except CannotDo as error:

@@ -18,6 +18,7 @@ class Status(StrEnum):
     CREATOR = "creator"
     ADMINISTRATOR = "administrator"
     MEMBER = "member"
+    RESTRICTED = "restricted"
     LEFT = "left"
     KICKED = "kicked"
 
@@ -68,6 +69,8 @@ class Chat:
     """Ids of the messages that a private chat's person deleted only for themselves. The bot can still edit them."""
     member_error: str | None = None
     """The error that `getChatMember` returns for every person, unless the bot is an admin."""
+    anonymous: set[int] = field(default_factory=set)
+    """Ids of the admins whose latest message was sent as the group. `getChatAdministrators` omits them."""
 
     @property
     def id(self) -> int:

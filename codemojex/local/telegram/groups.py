@@ -123,6 +123,10 @@ class Group(SharedChat):
         """Stop the bot from sending photos and files unless it is an admin."""
         self.chat.media_forbidden = forbidden
 
+    def restrict(self, person: Person, by: Person | None = None) -> None:
+        """Give a member the status ``restricted``, with permission to send only text."""
+        self._set_status(person, Status.RESTRICTED, by)
+
     def hide_members(self, error: str | None = "PARTICIPANT_ID_INVALID") -> None:
         """Make `getChatMember` fail for members and strangers alike, unless the bot is an admin.
 

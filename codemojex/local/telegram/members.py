@@ -36,6 +36,23 @@ _ADMIN_RIGHTS_BY_CHAT_TYPE = {
     "supergroup": ("can_pin_messages", "can_manage_topics"),
     "channel": ("can_post_messages", "can_edit_messages"),
 }
+_WITHHELD_PERMISSIONS = (
+    "can_send_audios",
+    "can_send_documents",
+    "can_send_photos",
+    "can_send_videos",
+    "can_send_video_notes",
+    "can_send_voice_notes",
+    "can_send_polls",
+    "can_send_other_messages",
+    "can_add_web_page_previews",
+    "can_react_to_messages",
+    "can_edit_tag",
+    "can_change_info",
+    "can_invite_users",
+    "can_pin_messages",
+    "can_manage_topics",
+)
 
 
 def chat_member(chat: Chat, user: Raw, status: Status) -> Raw:
@@ -48,6 +65,9 @@ def chat_member(chat: Chat, user: Raw, status: Status) -> Raw:
             (*_ADMIN_RIGHTS, *_ADMIN_RIGHTS_BY_CHAT_TYPE.get(chat.kind, ())), True
         )
         member |= {"can_be_edited": False, "is_anonymous": False, "can_promote_members": False, **rights}
+    elif status is Status.RESTRICTED:
+        member |= {"is_member": True, "can_send_messages": True, "until_date": 0}
+        member |= dict.fromkeys(_WITHHELD_PERMISSIONS, False)
     elif status is Status.KICKED:
         member["until_date"] = 0
     return member

@@ -383,6 +383,7 @@ CONTENT_FIELDS = (
     "photo",
     "has_media_spoiler",
     "document",
+    "sticker",
     "caption",
     "caption_entities",
     "show_caption_above_media",

@@ -137,7 +137,8 @@ class Person(ChatView):
             text: 1 to 4,096 code points; trimmed as Telegram trims it.
             topic: a forum topic. By default, the topic of ``reply_to``, or else General.
             reply_to: a message of the same chat. A reply to a deleted message is sent as a plain message.
-            send_as: the group itself, for an anonymous admin, or one of the person's channels.
+            send_as: the group itself, for an anonymous admin, or one of the person's channels. An anonymous admin is
+                missing from the list of admins until they write as themselves, but their taps carry their own id.
             at: the message's date. By default, now.
 
         Raises:
@@ -174,6 +175,12 @@ class Person(ChatView):
     ) -> Message:
         """Roll a dice emoji. The bot receives a ``dice`` message without text."""
         return self._post(where, dice_content(emoji, value), None, at)
+
+    async def sticker(self, emoji: str, where: SharedChatView | None = None) -> Message:
+        """Send a sticker that stands for ``emoji``. The bot receives a message without text."""
+        file = {"file_id": "sticker", "file_unique_id": "sticker", "width": 512, "height": 512}
+        sticker = file | {"type": "regular", "is_animated": False, "is_video": False, "emoji": emoji}
+        return self._post(where, {"sticker": sticker}, None, None)
 
     async def forward(
         self,
@@ -320,12 +327,18 @@ class Person(ChatView):
         self._post(None, {"write_access_allowed": {"from_request": True}}, None, None)
 
     async def react(self, message: Message | int, *emojis: str, where: SharedChatView | None = None) -> None:
-        """Replace this person's reactions to a message. Passing no emojis removes them."""
+        """Replace this person's reactions to a message. Passing no emojis removes them.
+
+        As Telegram may do, a message's first reaction is also reported to the bot as an edit that changes nothing.
+        """
         invalid_emojis = [emoji for emoji in emojis if not is_allowed_reaction(emoji)]
         if invalid_emojis:
             raise CannotDo(f"{invalid_emojis[0]} is not a valid reaction")
         chat, message_id = self._chat_containing(message, where), self._message(message, where).message_id
         reactions = chat.reactions.setdefault(message_id, {})
+        if emojis and not any(reactions.values()):
+            unchanged_message = Message({"edit_date": self._world.now(), **chat.messages[message_id].raw})
+            self._world.report(chat, unchanged_message, edited=True)
         old_emojis, reactions[self.id] = reactions.get(self.id, []), list(emojis)
         self._world.emit(EventKind.REACTION, chat, chat.messages[message_id], " ".join(emojis), by=self.id)
         if chat.kind == "private" or chat.bot.admin:
@@ -441,6 +454,11 @@ class Person(ChatView):
         if chat.migrated_to is not None:
             raise CannotDo(f"{chat.raw['title']} became a supergroup; write there")
         sender, sender_fields = resolve_sender(chat, self.user, None if send_as is None else send_as.chat)
+        # An anonymous admin cannot write under their own name, so a person who does has stopped being one.
+        if send_as is None:
+            chat.anonymous.discard(self.id)
+        elif send_as.id == chat.id:
+            chat.anonymous.add(self.id)
         date = None if at is None else int(at.timestamp())
         message = self._world.post(chat, sender, {**sender_fields, **content}, date)
         self._world.publish(chat, message, self.id)

@@ -91,6 +91,10 @@ class Simulator(Fixtures, FaultInjector):
         """Set privacy mode, as BotFather does. Existing groups keep the old setting until the bot is added again."""
         self.world.options = replace(self.world.options, privacy=on)
 
+    def set_api_version(self, major: int, minor: int) -> None:
+        """Imitate an older Bot API server from now on: its updates and results omit the fields of later versions."""
+        self.world.options = replace(self.world.options, api_version=(major, minor))
+
     def events(self) -> AsyncIterator[Event]:
         """Return an endless stream of the future events in all chats, including people's actions."""
         return self._streams.open()

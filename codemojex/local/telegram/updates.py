@@ -1,9 +1,9 @@
 """Queue updates for the bot, and deliver them through getUpdates or to a webhook.
 
 An update is removed only when it is confirmed, by a later getUpdates with a higher offset or by a 2xx response. A new
-getUpdates request ends a waiting one with 409. A webhook receives each chat's updates in order, and a failed delivery
-is retried with backoff without delaying other chats. Each connection carries one update at a time, so a webhook
-receives at most ``max_connections`` updates per round trip.
+getUpdates request ends a waiting one with 409. A webhook receives each chat's messages in order, and each person's
+taps, so a tap can overtake a message. A failed delivery is retried with backoff without delaying other chats. Each
+connection carries one update at a time, so a webhook receives at most ``max_connections`` updates per round trip.
 
 Not simulated: a method call in a webhook's response, the expiry of updates after 24 hours, and the limit of 20 new
 webhook connections a second.
@@ -201,6 +201,7 @@ class UpdateQueue:
 SECRET_TOKEN_HEADER = "X-Telegram-Bot-Api-Secret-Token"  # noqa: S105 - a header name, not a secret
 """The header with the secret token from setWebhook, which proves that an update comes from Telegram."""
 _MAX_DELIVERIES = 10_000
+_LaneKey = tuple[str, str]
 
 
 @dataclass(frozen=True, slots=True)
@@ -253,8 +254,8 @@ class WebhookPusher:
         self._travel = travel
         self._updates = updates
         self._retries = retries
-        self._lanes: dict[int, deque[tuple[int, Raw]]] = {}
-        """The undelivered updates of each chat, in order. Only the first update of each chat is being delivered."""
+        self._lanes: dict[_LaneKey, deque[tuple[int, Raw]]] = {}
+        """The undelivered updates of each lane, in order. Only the first update of each lane is being delivered."""
         self._tasks: set[asyncio.Task[None]] = set()
         self._connection_slots = asyncio.Semaphore(1)
         self._session: aiohttp.ClientSession | None = None
@@ -315,7 +316,7 @@ class WebhookPusher:
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
 
-    async def _drain_lane(self, lane_key: int, webhook: Webhook) -> None:
+    async def _drain_lane(self, lane_key: _LaneKey, webhook: Webhook) -> None:
         lane = self._lanes[lane_key]
         while lane:
             position, update = lane[0]
@@ -366,12 +367,9 @@ class WebhookPusher:
         return Delivery(int(update["update_id"]), status, error, datetime.now(UTC))
 
 
-def _ordering_key(update: Raw, position: int) -> int:
-    """Return the update's ordering key: its chat id, or a unique number if it has no chat."""
-    payload = next((value for name, value in update.items() if name != "update_id"), None)
-    if isinstance(payload, dict):
-        for candidate in (payload, payload.get("message")):
-            if isinstance(candidate, dict) and isinstance(candidate.get("chat"), dict):
-                return int(candidate["chat"]["id"])
-    # The offset makes the key larger than any chat id, so the two cannot collide.
-    return 2**62 + position
+def _ordering_key(update: Raw, position: int) -> _LaneKey:
+    """Return an update's lane: its sender's for a tap, otherwise its chat's, or a lane of its own if it has no chat."""
+    kind = next((name for name in update if name != "update_id"), "")
+    payload, field = update.get(kind), "from" if kind == "callback_query" else "chat"
+    owner = payload.get(field) if isinstance(payload, dict) else None
+    return (field, str(owner.get("id"))) if isinstance(owner, dict) else ("position", str(position))

@@ -22,6 +22,7 @@ from codemojex.local.telegram.inline import InlineQueries, PreparedMessage
 from codemojex.local.telegram.model import Event, EventKind, Message, Raw, User
 from codemojex.local.telegram.refusals import CannotDo, bad_request
 from codemojex.local.telegram.updates import UpdateQueue, WebhookPusher, WebhookRetries
+from codemojex.local.telegram.versions import ApiVersion, as_sent_by
 
 _RESERVE_BATCH_SIZE = 1_000
 # Losing the state file must not cause ids to be reused. New counters therefore start at the number of seconds since
@@ -91,7 +92,7 @@ def _read_ceilings(path: Path) -> dict[str, int]:
 
 
 _FIRST_HIDDEN_ID = 1_000_000_000
-_CONTENT_FIELDS = ("text", "dice", "photo", "document")
+_CONTENT_FIELDS = ("text", "dice", "photo", "document", "sticker")
 
 
 def is_service_message(message: Message) -> bool:
@@ -168,6 +169,8 @@ class Options:
     """The URL of the main Mini App, as set with BotFather. ``t.me/BOT?startapp`` links open it."""
     webhook_latency_s: float = 0.0
     """The simulated round-trip time of a webhook delivery, which occupies one connection for all of that time."""
+    api_version: ApiVersion | None = None
+    """The server's Bot API version, such as ``(9, 0)``. Its objects omit later fields. None is the newest version."""
 
     def __post_init__(self) -> None:
         for name in ("global_limit", "latency_s", "webhook_latency_s"):
@@ -286,15 +289,20 @@ class World:
     def publish(self, chat: Chat, message: Message, by: int, *, edited: bool = False) -> Message:
         """Emit the event for a person's message or a service message, and queue an update if the bot may see it."""
         self.emit(EventKind.EDITED if edited else EventKind.MESSAGE, chat, message, by=by)
+        self.report(chat, message, edited=edited)
+        return message
+
+    def report(self, chat: Chat, message: Message, *, edited: bool) -> None:
+        """Queue an update about a new or edited message, if the bot may see it."""
         if is_delivered_to_bot(chat, message, self.bot.id, self.options.username):
             kind = "channel_post" if chat.kind == "channel" else "message"
             self.update(f"edited_{kind}" if edited else kind, message.raw)
-        return message
 
     # -- updates ----------------------------------------------------------------------------
 
     def update(self, kind: str, payload: Raw) -> Raw:
         """Queue one update for the bot."""
+        payload = as_sent_by(self.options.api_version, payload)
         update: Raw = {"update_id": self.counters.next("update"), kind: payload}
         self.updates.push(update)
         return update

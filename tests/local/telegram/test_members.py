@@ -7,6 +7,7 @@ import telegram
 from telegram.error import BadRequest
 
 from codemojex.local.telegram import CannotDo, Group, LocalTelegram, Person
+from tests.local.telegram.conftest import Call
 
 pytestmark = pytest.mark.slow
 
@@ -102,3 +103,35 @@ async def test_a_group_without_admins_gets_a_separate_owner(
 ) -> None:
     group = tg.group("Fruit", members=[ada, bo])
     assert [group.status(person) for person in (ada, bo, group.owner)] == ["member", "member", "creator"]
+
+
+async def test_an_anonymous_admin_is_not_listed_but_taps_as_herself(
+    tg: LocalTelegram, ada: Person, bo: Person, bot: telegram.Bot
+) -> None:
+    large = tg.group("Large", admins=[bo, ada], supergroup=True, known=True)
+    keys = telegram.InlineKeyboardMarkup([[telegram.InlineKeyboardButton("x", callback_data="x")]])
+    menu = await bot.send_message(large.id, "menu", reply_markup=keys)
+
+    await ada.say(large, "hello", send_as=large)
+    await ada.press(menu.message_id, "x", where=large)
+
+    assert tg.pending()[-1]["callback_query"]["from"]["id"] == ada.id
+    assert [each.user.id for each in await bot.get_chat_administrators(large.id)] == [bo.id]
+    await ada.say(large, "it is me")
+    assert [each.user.id for each in await bot.get_chat_administrators(large.id)] == [bo.id, ada.id]
+
+
+@pytest.mark.parametrize(("version", "has_field"), [((9, 6), False), ((10, 0), True)])
+async def test_an_older_server_omits_later_fields_from_updates_and_results(
+    tg: LocalTelegram, bo: Person, fruit: Group, call: Call, version: tuple[int, int], has_field: bool
+) -> None:
+    tg.set_api_version(*version)
+    await call("getUpdates", allowed_updates='["chat_member"]')
+    fruit.promote_bot()
+
+    fruit.restrict(bo)
+
+    _, reply = await call("getChatMember", chat_id=fruit.id, user_id=bo.id)
+    assert tg.pending()[-1]["chat_member"]["new_chat_member"] == reply["result"]
+    assert reply["result"]["status"] == "restricted"
+    assert ("can_react_to_messages" in reply["result"]) == has_field

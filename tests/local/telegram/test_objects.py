@@ -74,6 +74,7 @@ async def _exercise_private_chat(tg: LocalTelegram, ada: Person, bot: telegram.B
     await ada.send("re", reply_to=sent.message_id)
     await ada.edit(start, "/help")
     await ada.dice()
+    await ada.sticker("😂")
     await ada.react(sent.message_id, "🔥", "👍")
     await bot.set_message_reaction(ada.id, start.message_id, "🔥")
     await bot.send_chat_action(ada.id, "typing")
@@ -137,6 +138,7 @@ async def _exercise_groups(tg: LocalTelegram, ada: Person, bot: telegram.Bot) ->
     message = await ada.say(forum, "/new", topic=topic)
     await bot.send_message(forum.id, "board", message_thread_id=topic.id)
     await ada.say(forum, "/new", reply_to=await ada.say(forum, "general"))
+    supergroup.restrict(bo)
     for member in (ada, bo, tg.person("Cy"), bot):
         await bot.get_chat_member(supergroup.id, member.id)
     await bot.get_chat_administrators(supergroup.id)

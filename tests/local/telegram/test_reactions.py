@@ -81,3 +81,16 @@ async def test_group_reactions_reach_only_an_admin_bot_that_subscribed(
     assert [getattr(each[0], "emoji", "") for each in (old, new)] == ["👍", "🔥"]
     with pytest.raises(CannotDo, match="🍎 is not a valid reaction"):
         await ada.react(board.message_id, "🍎", where=fruit)
+
+
+async def test_only_the_first_reaction_to_a_message_is_also_reported_as_an_edit(
+    tg: LocalTelegram, ada: Person
+) -> None:
+    message = await ada.send("hello")
+
+    await ada.react(message, "👍")
+    await ada.react(message, "🔥")
+
+    _, update = tg.pending()
+    assert update["edited_message"].pop("edit_date") >= message.raw["date"]
+    assert update["edited_message"] == message.raw == ada.chat.messages[message.message_id].raw

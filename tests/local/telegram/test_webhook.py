@@ -253,3 +253,19 @@ async def test_an_empty_url_removes_the_webhook(bot: telegram.Bot, endpoint: End
     assert (await bot.get_webhook_info()).url == ""
     with pytest.raises(BadRequest):
         await bot.set_webhook("nonsense")
+
+
+async def test_a_tap_overtakes_a_message_but_not_the_same_persons_tap(
+    ada: Person, bot: telegram.Bot, endpoint: Endpoint
+) -> None:
+    endpoint.refusals = {"stuck": [500] * 100_000, "": [500]}  # a tap has no text
+    await ada.send("stuck")
+    keys = [[telegram.InlineKeyboardButton(data, callback_data=data) for data in "xy"]]
+    board = await bot.send_message(ada.id, "board", reply_markup=telegram.InlineKeyboardMarkup(keys))
+    await bot.set_webhook(endpoint.url)
+
+    for data in "xy":
+        await ada.press(board.message_id, data)
+
+    await endpoint.wait_for_texts(2)
+    assert [update["callback_query"]["data"] for update in endpoint.accepted] == ["x", "y"]
