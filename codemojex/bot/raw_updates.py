@@ -35,11 +35,15 @@ _ID_PATHS = {
     "callback_query": ("from.id", "message.message_id", "message.message_thread_id", "message.chat.id"),
     "inline_query": ("from.id",),
     "my_chat_member": ("chat.id", "from.id"),
+    "chat_member": (),
 }
 
 
 def kind_of(raw: RawUpdate) -> str:
     """Return the kind of an update, such as ``message``; empty if it has no content."""
+    for name in raw:
+        if name in _ID_PATHS:  # an unknown field beside it must not hide a kind that is handled
+            return name
     return next((name for name in raw if name != "update_id"), "")
 
 
@@ -118,6 +122,11 @@ def command_name(raw: RawUpdate) -> str:
     """Return the name of a typed or pressed command, such as ``new``; empty if there is none."""
     text = (text_of(raw) or pressed_command(raw))[:64]
     return text.split()[0][1:].partition("@")[0].lower() if text.startswith("/") else ""
+
+
+def is_group_talk(raw: RawUpdate) -> bool:
+    """Return whether an update is a message in a group that is not a command. Only a game gives it a meaning."""
+    return "message" in raw and chat_of(raw).get("type") in GROUP_TYPES and not command_name(raw)
 
 
 def as_typed_command(raw: RawUpdate, at: datetime) -> RawUpdate:

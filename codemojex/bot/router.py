@@ -15,10 +15,12 @@ from codemojex.bot.raw_updates import (
     as_typed_command,
     check_ids,
     command_name,
+    kind_of,
     part,
     pressed_command,
     text_of,
 )
+from codemojex.net.bot_api_fields import trim_update
 from codemojex.play.actions.touches import Touches
 
 
@@ -53,12 +55,12 @@ class Router:
     def match(self, raw: RawUpdate, now: datetime) -> Match | UpdateOutcome:
         """Return the first handler that matches, or the update's outcome if none does."""
         check_ids(raw)
-        update = Update.de_json(as_typed_command(raw, now), self._bot)
+        update = Update.de_json(trim_update(as_typed_command(raw, now)), self._bot)
         for handler in self._handlers:
             check_result = handler.check_update(update)
             if check_result is not None and check_result is not False:
                 return Match(update, handler, check_result)
-        is_known_type = any(getattr(update, name) is not None for name in Update.ALL_TYPES)
+        is_known_type = kind_of(raw) in Update.ALL_TYPES
         return UpdateOutcome.IGNORED if is_known_type else UpdateOutcome.UNKNOWN
 
 

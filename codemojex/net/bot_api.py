@@ -2,6 +2,7 @@
 
 It uses much less CPU time per message than httpx. It never retries, even on a dead connection, because only the caller
 knows whether a retry is safe. A response that is not in Telegram's format is treated as a network error.
+A result that the library will parse is first reduced to the fields in `bot_api_fields`.
 """
 
 from __future__ import annotations
@@ -27,6 +28,7 @@ from codemojex import fast_json
 from codemojex.concurrency.retry import Retry
 from codemojex.config.proxy import Proxy
 from codemojex.net import tls
+from codemojex.net.bot_api_fields import RESULT_READERS, UnreadableField, trim_error_parameters
 
 # These errors prove that the request was not sent.
 NOT_SENT_ERRORS = (
@@ -42,7 +44,7 @@ _MAX_ERROR_LENGTH = 200
 
 
 class NotTelegram(NetworkError):
-    """Another server, such as a proxy, responded instead of Telegram. The request's outcome is unknown."""
+    """The response is unreadable, as when a proxy responded instead of Telegram. The request's outcome is unknown."""
 
 
 class GatewayError(NotTelegram):
@@ -234,7 +236,21 @@ class AiohttpRequest(BaseRequest):
         if not _is_bot_api_response(status, result.parsed):
             error_class = GatewayError if status >= 500 else NotTelegram
             raise error_class(f"HTTP {status} from {self._describe_route(url)} is not a Bot API response")
+        # The game's own requests pass other data or none, and their results never reach the library's classes.
+        if isinstance(request_data, RequestData) or not result.parsed["ok"]:
+            self._trim(url, result.parsed)
         return status, result
+
+    def _trim(self, url: str, body: dict[str, Any]) -> None:
+        method = url.partition("?")[0].rpartition("/")[2]
+        try:
+            if not body["ok"]:
+                body["parameters"] = trim_error_parameters(body.get("parameters") or {})
+            elif method in RESULT_READERS:
+                body["result"] = RESULT_READERS[method](body["result"])
+        except UnreadableField as error:
+            route = self._describe_route(url)
+            raise NotTelegram(f"cannot read the response to {method} from {route}: {error}") from None
 
     def _describe_route(self, url: str) -> str:
         """Name the host and the proxy for an error message, without the token or any password."""

@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from http import HTTPStatus
 from typing import Any
 
+from telegram.request import BaseRequest
+
 from codemojex.config.proxy import Proxy
 from codemojex.net.bot_api import AiohttpRequest
 
@@ -59,7 +61,7 @@ class RecordingRequest(AiohttpRequest):
         if flood_wait_s is not None and flood_wait_s <= MAX_FLOOD_WAIT_S:
             await asyncio.sleep(flood_wait_s)
             status, payload = await super().do_request(url, *args, **options)
-        body = self.parse_json_payload(payload)
+        body = BaseRequest.parse_json_payload(payload)  # the checks read fields that the game does not
         exchange = Exchange(method, status, body.get("description", ""), body.get("result"))
         self.exchanges.append(exchange)
         if (
