@@ -6,7 +6,17 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from codemojex.bot.costs import cost_of_text
-from codemojex.bot.raw_updates import RawUpdate, chat_of, is_id, kind_of, part, private_chat_topic, text_of
+from codemojex.bot.raw_updates import (
+    RawUpdate,
+    chat_of,
+    is_group_talk,
+    is_id,
+    kind_of,
+    part,
+    private_chat_topic,
+    text_of,
+)
+from codemojex.play.admission.routing import chats_with_open_game
 from codemojex.play.context import Session
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.outbox import kinds, outbox
@@ -22,9 +32,9 @@ def announce_maintenance(session: Session, batch: Sequence[RawUpdate], since: da
     A chat gets only one notice per maintenance period, which is identified by its start time, ``since``.
     """
     tx, now = session.tx, session.now
-    updates_by_chat = {
-        chat_of(raw)["id"]: raw for raw in batch if is_id(chat_of(raw).get("id")) and _expects_answer(raw)
-    }
+    requests = [(id, raw) for raw in batch if is_id(id := chat_of(raw).get("id")) and _expects_answer(raw)]
+    playing_ids = chats_with_open_game(tx, {id for id, raw in requests if is_group_talk(raw)})
+    updates_by_chat = {id: raw for id, raw in requests if id in playing_ids or not is_group_talk(raw)}
     languages, drafts = known_languages(tx, updates_by_chat), []
     for chat_id, raw in sorted(updates_by_chat.items()):
         if record_if_new(tx, chat_id, f"maintenance {since.isoformat()}", now):

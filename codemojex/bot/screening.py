@@ -7,13 +7,16 @@ from codemojex.bot.costs import cost_of, cost_of_text
 from codemojex.bot.handlers import command_table
 from codemojex.bot.pending_updates import Charge, PendingUpdate
 from codemojex.bot.raw_updates import (
+    RawUpdate,
     chat_of,
     command_name,
+    is_group_talk,
     text_of,
 )
 from codemojex.bot.router import Router, UpdateOutcome
 from codemojex.game.refusals import GameRefused
 from codemojex.play.actions import guesses, keyboard
+from codemojex.play.admission.routing import chats_with_open_game
 from codemojex.play.context import Session
 
 
@@ -29,8 +32,14 @@ def screen(session: Session, router: Router, pending: PendingUpdate) -> UpdateOu
             _check_access(session, pending, pending.charge.actor_id)
         except GameRefused as refusal:
             pending.refusal, pending.plain_message, pending.key_tap = refusal, None, None
-            outcome = None if refusal.tell else UpdateOutcome.REFUSED
+            is_told = refusal.tell and not _is_talk_in_idle_group(session, pending.raw)
+            outcome = None if is_told else UpdateOutcome.REFUSED
     return outcome
+
+
+def _is_talk_in_idle_group(session: Session, raw: RawUpdate) -> bool:
+    """Return whether an update is conversation in a group without a game. This runs a query, but only once a flood."""
+    return is_group_talk(raw) and not chats_with_open_game(session.tx, [chat_of(raw)["id"]])
 
 
 def _check_access(session: Session, pending: PendingUpdate, actor: int) -> None:

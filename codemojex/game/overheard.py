@@ -53,7 +53,7 @@ def extract_group_guess(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -
     runs = [
         tuple(run) for is_on_keyboard, run in groupby(tokens, keyboard.chars.__contains__) if is_on_keyboard
     ]
-    if len(runs) == 1 and _is_code(runs[0], keyboard) and word_count <= MAX_WORDS:
+    if len(runs) == 1 and is_code(runs[0], keyboard) and word_count <= MAX_WORDS:
         return Overheard(runs[0], with_words=word_count > 0)
     if emojis := _bare_emojis(text):
         return Overheard(emojis)
@@ -62,7 +62,7 @@ def extract_group_guess(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -
     reading = words.read(text, keyboard.chars, (keyboard.places,), vocabulary)
     return (
         Overheard(reading.symbols)
-        if not reading.unknown_words and _is_code(reading.symbols, keyboard)
+        if not reading.unknown_words and is_code(reading.symbols, keyboard)
         else None
     )
 
@@ -92,5 +92,6 @@ def _named_symbols(text: str, vocabulary: Vocabulary) -> tuple[str, ...]:
     return words.read(text, (), CODE_LENGTHS, vocabulary).symbols
 
 
-def _is_code(symbols: tuple[str, ...], keyboard: Keyboard) -> bool:
+def is_code(symbols: tuple[str, ...], keyboard: Keyboard) -> bool:
+    """Return whether the symbols are a complete, valid guess."""
     return len(symbols) == len(set(symbols) & set(keyboard.chars)) == keyboard.places

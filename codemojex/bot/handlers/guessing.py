@@ -36,7 +36,7 @@ def guess(turn: Turn) -> None:
     """Submit the text after the command. This reaches the bot even in groups with privacy mode on."""
     # Telegram measures the command in UTF-16 units. The command is ASCII and starts the message, so that length is also
     # the number of Python characters to skip.
-    typed_text = _typed_input(turn, prefix_length=turn.message.entities[0].length)
+    typed_text = typed_input(turn, prefix_length=turn.message.entities[0].length)
     try:
         submission = guesses.submit(turn.ctx, typed_text)
     except NoGame:
@@ -64,7 +64,7 @@ def handle_group_text(turn: Turn) -> None:
     if turn.text.startswith("/"):
         return
     text, is_reply = without_bot_mention(turn.message), is_reply_to_bot(turn.message)
-    typed_text = replace(_typed_input(turn), text=text)
+    typed_text = replace(typed_input(turn), text=text)
     if looks_like_guess(text) and (is_reply or text != turn.text):
         try:
             guesses.submit(turn.ctx, typed_text)
@@ -91,7 +91,8 @@ def handle_attachment(turn: Turn) -> None:
         turn.reply(turn.texts.only_text())
 
 
-def _typed_input(turn: Turn, prefix_length: int = 0) -> TypedText:
+def typed_input(turn: Turn, prefix_length: int = 0) -> TypedText:
+    """Return the message as a possible guess, without its first ``prefix_length`` characters."""
     message = turn.message
     is_forwarded = message.forward_origin is not None
     return TypedText(
@@ -122,7 +123,7 @@ def _try_enter_room(turn: Turn) -> bool:
 
 def _submit_emojis(turn: Turn) -> None:
     """Submit a message of emojis. If it has too many but contains a valid guess, offer that guess on a button."""
-    typed_text = _typed_input(turn)
+    typed_text = typed_input(turn)
     try:
         guesses.submit(turn.ctx, typed_text)
     except WrongLength:
@@ -134,7 +135,7 @@ def _submit_emojis(turn: Turn) -> None:
 
 def _submit_words(turn: Turn) -> None:
     texts = turn.texts
-    match guesses.submit_words(turn.ctx, _typed_input(turn)):
+    match guesses.submit_words(turn.ctx, typed_input(turn)):
         case NotAGuess(suggestion=None) if offer := texts.suggest_command(turn.text, turn.menu):
             turn.reply(*offer)
         case NotAGuess(game=None):

@@ -1,32 +1,34 @@
-"""Warn that edited messages and guesses from anonymous senders are ignored. Each warning is sent only once."""
+"""Warn that edited messages and guesses from anonymous senders are ignored. Each warning is sent only once.
+
+Telegram may report a message's first reaction as an edit that changes nothing, and the bot does not store the old text.
+An edit is therefore answered only if it looks like an attempt to make a guess that the game does not have.
+"""
 
 from __future__ import annotations
 
 from telegram.ext import filters
 
 from codemojex.bot.filters import EDITED, SENT_AS_CHAT, Handler, MessageHandler
+from codemojex.bot.handlers.guessing import typed_input
 from codemojex.bot.turn import Turn
-from codemojex.game.keyboards import CODE_LENGTHS
-from codemojex.game.parsing import extract_emojis, looks_like_guess
-from codemojex.play.actions import chats
+from codemojex.play.actions import chats, guesses
 
 
 def warn_about_edit(turn: Turn) -> None:
-    """Warn a sender who seems to be correcting a guess or a command by editing it."""
-    text = turn.text
-    is_correction = text.startswith("/") or looks_like_guess(text) if turn.private else _has_code_length(text)
-    if is_correction and not turn.quiet and chats.record_first_warning(turn.ctx, "edited"):
+    """Warn a sender who seems to be correcting a guess, or a command in a private chat, by editing it."""
+    is_correction = (turn.private and turn.text.startswith("/")) or _is_new_guess(turn)
+    if is_correction and chats.record_first_warning(turn.ctx, "edited"):
         turn.reply(turn.texts.edited_hint())
 
 
 def warn_anonymous_guess(turn: Turn) -> None:
-    """Warn an anonymous sender whose message looks like a guess."""
-    if _has_code_length(turn.text):
+    """Warn an anonymous sender whose message would otherwise have been a guess."""
+    if _is_new_guess(turn):
         turn.warn_anonymous()
 
 
-def _has_code_length(text: str) -> bool:
-    return len(extract_emojis(text)) in CODE_LENGTHS
+def _is_new_guess(turn: Turn) -> bool:
+    return not turn.quiet and guesses.is_new_guess(turn.ctx, typed_input(turn), turn.message.date)
 
 
 def handlers() -> list[Handler]:

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
-from datetime import timedelta
+from datetime import datetime, timedelta
 
 from codemojex.game import words
-from codemojex.game.overheard import extract_group_guess, extract_near_guess
+from codemojex.game.overheard import extract_group_guess, extract_near_guess, is_code, may_contain_guess
 from codemojex.game.parsing import MAX_CODE_POINTS, looks_like_guess, split_graphemes, strip_decorations
 from codemojex.game.pins import Slots, read_guess
 from codemojex.game.refusals import Forwarded, GameOver, NotAName, WrongLength
@@ -135,6 +135,30 @@ def submit_overheard(ctx: Context, message: TypedText) -> SubmittedGuess | None:
     if reading.with_words and (message.forwarded or routing.was_guessed(ctx.tx, game.id, code)):
         return None  # the message quotes a guess instead of making one
     return _submit(ctx, replace(message, text=code))
+
+
+@action(cost=(), keeps_cache=True)
+def is_new_guess(ctx: Context, message: TypedText, sent_at: datetime) -> bool:
+    """Return whether a message that cannot count, such as an edit, holds a guess that the open game does not have.
+
+    In a group, it must be a valid code. In a private chat, the right number of emojis is enough.
+    """
+    if message.forwarded or not may_contain_guess(message.text, message.vocabulary):
+        return False
+    game, is_private = ctx.running(ctx.watched_room()), ctx.actor.private
+    # Telegram dates messages in whole seconds.
+    if game is None or not game.takes_guesses(ctx.now) or sent_at < game.opened_at.replace(microsecond=0):
+        return False
+    reading = extract_group_guess(message.text, game.keyboard, message.vocabulary)
+    symbols = () if reading is None else reading.symbols
+    if not (len(symbols) == game.places if is_private else is_code(symbols, game.keyboard)):
+        return False
+    # Other players' guesses are hidden outside a group, so the answer there must not depend on them.
+    player_id, code = ctx.actor.id if is_private else None, "".join(symbols)
+    return not (
+        routing.was_guessed(ctx.tx, game.id, code, player_id)
+        or routing.was_admitted(ctx.tx, ctx.actor.chat.id, message.message_id, code)
+    )
 
 
 def _submit(ctx: Context, message: TypedText, game_id: int | None = None) -> SubmittedGuess:

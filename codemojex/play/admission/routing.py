@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from datetime import datetime
 from enum import Enum, auto
 
@@ -14,7 +14,9 @@ from codemojex.play.admission.senders import SenderState, senders
 from codemojex.play.daily import daily
 from codemojex.play.rooms import members
 from codemojex.play.rooms.rooms import Room
-from codemojex.store.schema import guesses
+from codemojex.store.predicates import IS_OPEN, any_row
+from codemojex.store.schema import games, guesses, rooms
+from codemojex.store.statements import in_list
 
 
 class Destination(Enum):
@@ -83,7 +85,22 @@ def classify_intent(symbols: Sequence[str], keyboard: Keyboard) -> Intent:
     return Intent.GUESS if len(symbols) == keyboard.places else Intent.PARTIAL
 
 
-def was_guessed(tx: Connection, game_id: int, symbols: str) -> bool:
-    """Return whether any player has made this guess in the game."""
+def was_guessed(tx: Connection, game_id: int, symbols: str, player_id: int | None = None) -> bool:
+    """Return whether a player, by default any player, has made this guess in the game."""
     guess_exists = exists().where(guesses.c.game_id == game_id, guesses.c.symbols == symbols)
+    if player_id is not None:
+        guess_exists = guess_exists.where(guesses.c.player_id == player_id)
     return bool(tx.execute(select(guess_exists)).scalar_one())
+
+
+def was_admitted(tx: Connection, chat_id: int, message_id: int, symbols: str) -> bool:
+    """Return whether a message was admitted as this guess, in any game."""
+    is_message = (guesses.c.chat_id == chat_id) & (guesses.c.message_id == message_id)
+    return bool(tx.execute(select(exists().where(is_message, guesses.c.symbols == symbols))).scalar_one())
+
+
+def chats_with_open_game(tx: Connection, chat_ids: Collection[int]) -> set[int]:
+    """Return those of these chats that have an open game, in any topic."""
+    is_open = any_row(games.c.id, games.c.room_id == rooms.c.id, games.c.state == IS_OPEN)
+    query = select(rooms.c.chat_id).where(in_list(rooms.c.chat_id, "chats"), is_open)
+    return set(tx.scalars(query, {"chats": chat_ids}))
