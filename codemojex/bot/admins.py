@@ -13,7 +13,7 @@ from telegram.error import TelegramError
 from codemojex.bot.actors import AdminIds
 from codemojex.bot.commands import AdminLookup
 from codemojex.bot.handlers import command_table
-from codemojex.bot.raw_updates import GROUP_TYPES, RawUpdate, chat_of, command_name, is_id
+from codemojex.bot.raw_updates import GROUP_TYPES, RawUpdate, chat_of, command_name, is_id, part
 from codemojex.net.bot_api import describe_error
 
 log = structlog.get_logger(__name__)
@@ -86,8 +86,12 @@ class Admins:
 def groups_needing_admins(batch: Iterable[RawUpdate], lookup: AdminLookup = AdminLookup.ALWAYS) -> list[int]:
     """Return the distinct groups in which ``batch`` has a command whose admin lookup policy is ``lookup``."""
     find = command_table().find
+    # A message that is sent as a chat shows by itself whether its sender is an admin.
+    personal_updates = (raw for raw in batch if "sender_chat" not in part(raw, "message"))
     chats = (
-        chat_of(raw) for raw in batch if (command := find(command_name(raw))) and command.admins is lookup
+        chat_of(raw)
+        for raw in personal_updates
+        if (command := find(command_name(raw))) and command.admins is lookup
     )
     groups = (chat["id"] for chat in chats if chat.get("type") in GROUP_TYPES and is_id(chat.get("id")))
     return list(dict.fromkeys(groups))

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any
 
-from telegram import Bot, Message, Update
+from telegram import Bot, Chat, Message, Update
 
 from codemojex.bot.raw_updates import RawUpdate, part, pressed_command
-from codemojex.game.refusals import GameRefused, GuessRefused
+from codemojex.game.refusals import AdminsOnly, GameRefused, GuessRefused
 from codemojex.game.words import Vocabulary
 from codemojex.play.actions import chats
 from codemojex.play.actions.types import language_for
@@ -19,7 +19,7 @@ from codemojex.play.outbox import kinds, payloads
 from codemojex.play.outbox.buttons import Answer, CallbackAnswer
 from codemojex.play.outbox.menus import is_menu
 from codemojex.texts import Texts, symbols
-from codemojex.texts.markup import to_plain_text
+from codemojex.texts.markup import Html, to_plain_text
 
 _MAX_TOAST_LENGTH = 200  # Telegram's limit on the length of a callback query answer
 _CLOCK_TOLERANCE = timedelta(seconds=5)  # Telegram dates messages in whole seconds, by its own clock
@@ -193,6 +193,8 @@ class Turn:
         text = self.texts.refused(refusal)
         if text is None:
             return
+        if isinstance(refusal, AdminsOnly):
+            text = self.with_typed_form(text)
         buttons = self.texts.refusal_buttons(refusal, private=self.private)
         if self.update.message is not None and (suggestion := self.texts.suggest_fix(refusal, self.text)):
             text, buttons = suggestion
@@ -202,6 +204,16 @@ class Turn:
             self.toast(to_plain_text(text))
         elif self.update.message is not None and not (self.quiet and isinstance(refusal, GuessRefused)):
             self.reply(text, buttons)
+
+    def with_typed_form(self, refusal_text: Html) -> Html:
+        """Add the pressed button's command to a text that says that only admins may use it.
+
+        An anonymous admin's tap has her own id, which the list of admins omits, so only a typed command shows that she
+        is an admin. Only supergroups have anonymous admins.
+        """
+        if self.pressed is None or self.ctx.actor.chat.type != Chat.SUPERGROUP:
+            return refusal_text
+        return self.texts.with_typed_forms(refusal_text, [self.text])
 
     def warn_anonymous(self) -> None:
         """Tell an anonymous admin, or someone posting as a channel, that they cannot play; once per chat."""

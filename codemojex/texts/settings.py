@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from codemojex.game.modes import Mode
 from codemojex.play.privacy.requests import RequestKind
@@ -29,6 +29,11 @@ class SettingTexts(TextsMixin):
             f"setting-{name}-about", clock=clock, modes=options.describe_modes(self._language)
         )
         return rows(self._say("setting", name=self._say(f"setting-{name}")), description)
+
+    def with_typed_forms(self, text: Html, commands: Iterable[str]) -> Html:
+        """Add the commands that an anonymous admin can send instead of pressing a message's buttons."""
+        lines = [Html(f"<code>{as_html(command)}</code>") for command in commands]
+        return join_paragraphs(text, rows(self._say("settings-typed"), *lines))
 
     def setting_title(self, name: str) -> str:
         """Return a setting's name in plain text."""

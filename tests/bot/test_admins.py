@@ -25,6 +25,7 @@ def test_only_admin_commands_in_groups_need_an_admin_lookup(offline_harness):
         offline_harness.message(ADA, NEAR, FRUIT - 4),
         offline_harness.callback(ADA, "g:1:1:-", FRUIT - 5),
         offline_harness.message(BO, "/giveup", FRUIT),
+        offline_harness.message(ADA, "/settings", FRUIT - 6, sender_chat={"id": FRUIT - 6}),
     ]
     assert groups_needing_admins(updates) == [FRUIT, FRUIT - 1, FRUIT - 2]
 

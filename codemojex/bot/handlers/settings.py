@@ -59,7 +59,7 @@ def _change(turn: Turn, setting: Setting, word: str) -> None:
         if not is_from_greeting or setting.name != "daily":
             raise
         contests.post(turn.ctx, by_button=True)  # anyone may ask for a post, and it leads to the contest
-        turn.toast(to_plain_text(turn.texts.say("greet-daily-once")), alert=True)
+        turn.toast(to_plain_text(turn.with_typed_form(turn.texts.say("greet-daily-once"))), alert=True)
         return
     texts = texts_in(change.language)
     turn.toast(
@@ -108,7 +108,7 @@ def _is_on_more_page(turn: Turn, name: str) -> bool:
 def _show_all(turn: Turn, texts: Texts, current: CurrentSettings, *, more: bool = False) -> None:
     values = {name: _shown(turn, texts, name, word) for name, word in current.values.items()}
     if not current.editable:
-        turn.show(texts.settings_read_only(values))
+        turn.show(turn.with_typed_form(texts.settings_read_only(values)))
         return
     buttons = [
         (texts.setting_button(name, word), f"/settings {name}")
@@ -136,8 +136,9 @@ def _show_choices(turn: Turn, setting: Setting, value: str) -> None:
         texts.back(),
         f"/settings {_MORE_ARGUMENT}" if _is_on_more_page(turn, setting.name) else "/settings",
     )
+    text = texts.setting(setting.name, local_time)
+    if turn.ctx.actor.person is None:
+        text = texts.with_typed_forms(text, [command for _, command in buttons])
     # The long label of the daily's first choice would leave room for only one time in each row.
     first_row = [buttons.pop(0)] if setting.name == "daily" else []
-    turn.show(
-        texts.setting(setting.name, local_time), menu(first_row, *arrange_in_rows(buttons), [back_button])
-    )
+    turn.show(text, menu(first_row, *arrange_in_rows(buttons), [back_button]))

@@ -6,6 +6,7 @@ settings = ⚙️ <b>Settings</b>
 settings-group = ⚙️ <b>Group settings</b>
 settings-tap = Tap a setting to change it.
 settings-of-admins = Only group admins can change these.
+settings-typed = 🎭 Anonymous admins can't use these buttons, but can send:
 setting = ⚙️ <b>{ $name }</b>
 setting-is = { $name }: { $word }
 setting-chosen = ✓ { $word }

@@ -6,6 +6,7 @@ settings = ⚙️ <b>Ajustes</b>
 settings-group = ⚙️ <b>Ajustes del grupo</b>
 settings-tap = Toca un ajuste para cambiarlo.
 settings-of-admins = Solo los admins del grupo pueden cambiarlos.
+settings-typed = 🎭 Los admins anónimos no pueden usar estos botones, pero pueden enviar:
 setting = ⚙️ <b>{ $name }</b>
 setting-is = { $name }: { $word }
 setting-chosen = ✓ { $word }

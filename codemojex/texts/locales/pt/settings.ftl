@@ -6,6 +6,7 @@ settings = ⚙️ <b>Ajustes</b>
 settings-group = ⚙️ <b>Ajustes do grupo</b>
 settings-tap = Toque no que quiser mudar.
 settings-of-admins = Só admins do grupo podem mudar os ajustes.
+settings-typed = 🎭 Admins anônimos não podem usar estes botões, mas podem mandar:
 setting = ⚙️ <b>{ $name }</b>
 setting-is = { $name }: { $word }
 setting-chosen = ✓ { $word }

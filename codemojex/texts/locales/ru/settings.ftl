@@ -6,6 +6,7 @@ settings = ⚙️ <b>Настройки</b>
 settings-group = ⚙️ <b>Настройки группы</b>
 settings-tap = Нажми на настройку, чтобы изменить её.
 settings-of-admins = Менять их могут только администраторы группы.
+settings-typed = 🎭 У анонимных администраторов эти кнопки не работают, но можно прислать:
 setting = ⚙️ <b>{ $name }</b>
 setting-is = { $name }: { $word }
 setting-chosen = ✓ { $word }
