@@ -43,6 +43,7 @@ from codemojex.outbound.next_message import (
     render_requested,
 )
 from codemojex.outbound.options import NotifierOptions
+from codemojex.play.daily import posts
 from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import addressees, board_messages, cards, outbox
 from codemojex.play.outbox.priority import Priority
@@ -329,6 +330,7 @@ def _record_undelivered(
             _release_claim(tx, message)
             if message.card_id is not None and message.edits is not None:
                 cards.mark_vanished(tx, message.card_id, message.edits)
+                posts.restore_if_requested(tx, message.card_id)
 
 
 def _release_claim(tx: Connection, message: Outgoing) -> None:

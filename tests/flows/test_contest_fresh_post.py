@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.flows.contests import JOIN, MONDAY, TODAY, sent
-from tests.support.wording import message_text
+from tests.flows.contests import JOIN, MONDAY, TODAY, play, sent
+from tests.support.wording import has_message, message_text
 
 pytestmark = pytest.mark.game(at=MONDAY, secret=None, usual="")
 
@@ -50,7 +50,38 @@ async def test_the_button_brings_back_a_fresh_post_that_was_deleted(game):
     await group.bo.presses(TODAY)
     await group.ada.deletes(group.messages[-1])
 
-    for _ in range(2):  # the first press lets the bot find out
+    await group.bo.presses(TODAY)
+
+    assert posts_sent(game, group) == 2
+    assert has_message(group.last, "post-how")
+
+
+async def test_a_post_that_came_back_is_fresh_again(game):
+    group = await game.group("Fruit", "Bo", admins=["Ada"])
+    await group.bo.presses(TODAY)
+    await group.ada.deletes(group.messages[-1])
+
+    for _ in range(2):
+        await game.pass_time(minutes=4)
         await group.bo.presses(TODAY)
+
+    assert posts_sent(game, group) == 2
+
+
+async def test_an_earlier_press_does_not_bring_back_a_post_that_is_deleted_later(game):
+    group = await game.group("Fruit", "Bo", admins=["Ada"])
+    for button in (TODAY, JOIN, TODAY):
+        await group.bo.presses(button)
+    await group.ada.deletes(group.messages[-1])
+
+    await play(group.bo)
+
+    assert posts_sent(game, group) == 1
+
+
+async def test_a_press_does_not_cancel_a_move_that_is_still_pending(game, group):
+    async with game.hurry():
+        await group.bo.says("/daily")
+        await group.cy.presses(TODAY)
 
     assert posts_sent(game, group) == 2

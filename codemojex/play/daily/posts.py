@@ -14,7 +14,7 @@ from enum import Enum, auto
 from functools import cache
 from typing import Any, NamedTuple
 
-from sqlalchemy import Connection, bindparam, select, union
+from sqlalchemy import Connection, bindparam, select, union, update
 
 from codemojex.game.calendar import day_before, local_day
 from codemojex.game.refusals import DayOver
@@ -23,19 +23,21 @@ from codemojex.play.daily import contestants, contests, daily
 from codemojex.play.daily.contests import IS_POST_IN_ROOM, POST_ID
 from codemojex.play.outbox import cards, once
 from codemojex.play.outbox.cards import Card
-from codemojex.play.outbox.outbox import Mint, NoticeRef
+from codemojex.play.outbox.outbox import Mint, NoticeRef, dump_data
+from codemojex.play.outbox.payloads import CardUpdate
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.people import preferences
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.rooms import COLUMNS, Room, as_room
 from codemojex.store.predicates import any_row
 from codemojex.store.schema import cards as cards_
-from codemojex.store.schema import chats, entrants, games, rooms
+from codemojex.store.schema import chats, entrants, games, notices, rooms
 from codemojex.store.schema import contestants as contestants_
 from codemojex.store.statements import in_list, pair_in_list, upsert
 
 MAX_IDLE_POSTS = 7
 FRESH_PERIOD = timedelta(minutes=5)
+_RESTORE: CardUpdate = {"if_deleted": True}
 
 
 class Request(Enum):
@@ -87,9 +89,21 @@ def publish(
         return [] if post.topic == cards.DELETED_POST else cards.repost_in_bulk(tx, mint, now, post)
     if request is Request.MOVE or (request is Request.FIND and _is_out_of_sight(tx, post, now)):
         notice = cards.repost(tx, mint, now, post.id)
-    else:  # an edit of a requested post also shows whether the group has deleted it
+    else:
         notice = cards.refresh(tx, mint, now, post.id) if request or post.message_id is None else None
+        if request and post.message_id is not None:
+            # Telegram does not report a deletion, so the bot learns of one only when this edit fails.
+            _change_request(tx, post.id, {}, _RESTORE)
     return [] if notice is None else [notice]
+
+
+def restore_if_requested(tx: Connection, card_id: int) -> None:
+    """Send a post again that has turned out to be deleted, if a member's request for it is pending."""
+    _change_request(tx, card_id, _RESTORE, cards.REPOST)
+
+
+def _change_request(tx: Connection, card_id: int, old: CardUpdate, new: CardUpdate) -> None:
+    tx.execute(_UPDATE_REQUEST, {"card": card_id, "old": dump_data(old), "new": dump_data(new)})
 
 
 def _is_out_of_sight(tx: Connection, post: Card, now: datetime) -> bool:
@@ -186,6 +200,11 @@ _SELECT_POST = (
     select(cards_.c.id.label("card_id"), *COLUMNS)
     .join_from(cards_, rooms, IS_POST_IN_ROOM)
     .where(cards_.c.chat_id == bindparam("chat"), cards_.c.message_id == bindparam("message"))
+)
+_UPDATE_REQUEST = (
+    update(notices)
+    .where(notices.c.card_id == bindparam("card"), cards.IS_NEVER_SENT, notices.c.data == bindparam("old"))
+    .values(data=bindparam("new"))
 )
 
 

@@ -52,12 +52,14 @@ class CardUpdate(TypedDict, total=False):
 
     Attributes:
         anew: send the card as a new message instead of editing it.
+        if_deleted: a member asked for this daily post, so send it again if the edit shows that it was deleted.
         last: the game is over, so this is the final update.
         page: the page of guesses to show.
         gap_s: in a draft edit, the time between the player's last two taps; see `outbound.pacing`.
     """
 
     anew: bool
+    if_deleted: bool
     last: bool
     page: int
     gap_s: float
