@@ -57,7 +57,8 @@ async def test_a_group_that_is_not_playing_gets_only_its_scheduled_post_in_a_day
         await cy.say(chat, "👏👏👏👏", reply_to=group.messages[-1])
         await game.pass_time(hours=6)
 
-    assert requests_since(game, group, start) == ["sendMessage", "editMessageText"]  # the post closes at midnight
+    # The edit closes the post at midnight.
+    assert requests_since(game, group, start) == ["sendMessage", "editMessageText"]
     assert len(group.messages) == message_count + 1
     assert saw_message(group, "post-how")
 
