@@ -49,7 +49,7 @@ class Attempt:
     Attributes:
         guesses_used: the number of guesses, plus one for each hint.
         cracked: whether the last guess was correct.
-        stopped: other players or a shared clock ended the game, so the player could not continue.
+        stopped: the player had left the room, or other players or a shared clock ended the game.
         coached: the coach helped during the game, so the rating can fall but cannot rise.
     """
 

@@ -25,7 +25,9 @@ from codemojex.play.results import points
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, GROUP_ROOM_KINDS, month_of
 from codemojex.play.results.standings import PlayerStanding, Standings
 from codemojex.play.results.unrated import is_unrated
+from codemojex.play.rooms import members
 from codemojex.play.rooms.games import EndReason
+from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.schema import AnyRow, coachings, finishes, players, seasons
 from codemojex.store.statements import in_list, rows_from_json, upsert
 
@@ -55,12 +57,14 @@ class _Rating:
 
     Attributes:
         named: they have agreed to be named on the global leaderboard.
+        room_id: the friends' room that they play in; see `members.unpaused_room_id`.
         coached: the ids of the games being closed in which the coach helped them.
     """
 
     rating: int
     games: int
     named: bool
+    room_id: int | None
     coached: set[int | None] = field(default_factory=set)
 
 
@@ -150,7 +154,7 @@ def _load_ratings(tx: Connection, ended_games: Sequence[EndedGame]) -> dict[int,
     params = {"players": player_ids, "games": [ending.game.id for ending in ended_games]}
     ratings: dict[int, _Rating] = {}
     for row in tx.execute(_SELECT_RATINGS, params) if player_ids else ():
-        player_rating = ratings.setdefault(row.id, _Rating(row.rating, row.games, row.named))
+        player_rating = ratings.setdefault(row.id, _Rating(row.rating, row.games, row.named, row.room_id))
         player_rating.coached.add(row.coached)  # None if the coach did not help
     return ratings
 
@@ -159,8 +163,10 @@ def _apply_rating(player_rating: _Rating, ending: EndedGame, standing: PlayerSta
     """Apply a game to a player's rating and return the change, or None if the result cannot be rated."""
     game = ending.game
     puzzle = Puzzle(len(game.secret), len(game.keyboard), game.guess_limit, Mode(game.mode))
-    is_interruptible = len(ending.standings.players) > 1  # another player can end the game
-    was_stopped = is_interruptible and standing.guesses < game.guess_limit
+    # A room's game in which nobody else has guessed is rated like a solo game, unless its player has left it.
+    is_contested = len(ending.standings.players) > 1
+    has_left = game.kind == RoomKind.LINK and player_rating.room_id != game.room_id
+    was_stopped = (is_contested or has_left) and standing.guesses < game.guess_limit
     attempt = Attempt(
         standing.guesses + standing.hints,
         standing.cracked,
@@ -228,6 +234,7 @@ _SELECT_RATINGS = (
     select(players.c.id, players.c.named, coachings.c.game_id.label("coached"))
     .add_columns(func.coalesce(seasons.c.rating, INITIAL_RATING).label("rating"))
     .add_columns(func.coalesce(seasons.c.games, 0).label("games"))
+    .add_columns(members.unpaused_room_id(players.c.id).label("room_id"))
     .outerjoin(
         seasons,
         (seasons.c.player_id == players.c.id)

@@ -12,7 +12,7 @@ from datetime import UTC, datetime, timedelta
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, bindparam, delete, exists, null, or_, select, update
+from sqlalchemy import ColumnElement, Connection, bindparam, delete, exists, null, or_, select, update
 
 from codemojex.game.refusals import NoSuchRoom
 from codemojex.game.secret import RandomSource
@@ -210,6 +210,13 @@ def active_room(tx: Connection, player_id: int, now: datetime) -> Room | None:
     return (
         None if current_membership is None or current_membership.is_dormant(now) else current_membership.room
     )
+
+
+def unpaused_room_id(player_id: ColumnElement[int]) -> ColumnElement[int]:
+    """Return SQL for the id of the friends' room that a player is in. It is null if they have paused that room."""
+    is_unpaused = members.c.active_at.is_distinct_from(_PAUSED)
+    query = select(members.c.room_id).where(members.c.player_id == player_id, _IS_CURRENT_MEMBER, is_unpaused)
+    return query.scalar_subquery()
 
 
 def current_members(tx: Connection, room_id: int) -> list[Member]:
