@@ -15,6 +15,7 @@ _MAX_NAMES = 10  # the maximum number of names in a list
 _MAX_REMOVE_BUTTONS = 20
 _OFFERED_SIZES = range(2, 6)
 _START_COMMAND = "/invite start"
+_LEAVE_COMMAND = "/leave room"
 
 
 class RoomTexts(TextsMixin):
@@ -58,7 +59,7 @@ class RoomTexts(TextsMixin):
         send_button = self._say("room-send"), share_url(self._say("room-invitation"), link)
         first_row, leave_button = (
             [send_button, (self._say("room-start"), _START_COMMAND)],
-            (self._say("room-leave"), "/leave"),
+            (self._say("room-leave"), _LEAVE_COMMAND),
         )
         if not owner:
             return menu(first_row, [leave_button])
@@ -101,7 +102,7 @@ class RoomTexts(TextsMixin):
     def joined_buttons(self, *, playing: bool) -> dict[str, Any]:
         """Return the Leave button, plus the Start button unless a game is open."""
         start_buttons = [] if playing else [(self._say("room-start"), _START_COMMAND)]
-        return menu([*start_buttons, (self._say("room-leave"), "/leave")])
+        return menu([*start_buttons, (self._say("room-leave"), _LEAVE_COMMAND)])
 
     def leave_confirmation(self, room: Room | None) -> Html:
         """Confirm that the reader has left ``room``. If it is None, say that they are not in a room."""

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.flows.dailies import TUESDAY_NOON, start_daily, wrong_guess
-from tests.support.wording import has_message
+from tests.flows.dailies import TUESDAY_NOON, lose_daily, start_daily, wrong_guess
+from tests.flows.steps import crack, create_room
+from tests.support.wording import has_message, message_text
 
 pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, dice=1, usual="")
 
@@ -64,3 +65,32 @@ async def test_it_is_not_offered_if_unopened_finished_or_over_or_in_a_group(game
 
     texts = [text for chat in (ada.chat, bo.chat, cy.chat, group) for text in chat.texts]
     assert not any(has_message(text, "refused-daily-paused") for text in texts)
+
+
+@pytest.mark.parametrize("finish", [crack, lose_daily])
+async def test_leave_pauses_the_daily_only_while_it_is_unfinished(game, finish):
+    await create_room(game, "Bo")
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    await bo.says("/daily", "/leave")
+    assert has_message(bo.last, "daily-left")
+    await bo.says("/daily")
+    await finish(bo)
+    assert not has_message(ada.last, "member-left")
+
+    await bo.says("/leave")
+
+    assert not has_message(bo.last, "daily-left")
+    assert has_message(ada.last, "member-left")
+
+
+async def test_the_button_that_leaves_a_room_does_so_during_the_daily(game):
+    await create_room(game, "Bo")
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    await bo.says("/daily")
+    daily = bo.chat.played
+
+    await bo.presses(message_text("room-leave"))
+    await bo.guesses(daily.secret)
+
+    assert has_message(ada.last, "member-left")
+    assert (bo.chat.played.id, bo.chat.winner) == (daily.id, "Bo")

@@ -61,8 +61,8 @@ def join(turn: Turn) -> None:
 
 @command("leave", touches=Touches.OTHERS, order=120, in_groups=contests.offer_to_leave)
 def leave(turn: Turn) -> None:
-    """Leave the daily puzzle or the friends' room."""
-    result = friend_rooms.leave(turn.ctx)
+    """Leave the daily puzzle or the friends' room. The room's button passes ``room``, so it never pauses the daily."""
+    result = friend_rooms.leave(turn.ctx, room_only=list(turn.words) == ["room"])
     if result.daily:
         turn.reply(turn.texts.daily_paused(), turn.texts.daily_paused_button())
     elif result.room is None:

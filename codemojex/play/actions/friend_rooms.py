@@ -153,12 +153,12 @@ def join(ctx: Context, code: str) -> Joined:
 
 
 @action(private_only=True)
-def leave(ctx: Context) -> LeaveResult:
-    """Leave today's daily if the player is playing it; otherwise leave their friends' room."""
+def leave(ctx: Context, *, room_only: bool = False) -> LeaveResult:
+    """Pause the daily if the player is in the middle of it. Otherwise, or if ``room_only``, leave their room."""
     player = ctx.find_player()
     if player is None:
         return LeaveResult()
-    if daily.started_day(ctx.tx, player.id) == ctx.current_day():
+    if not room_only and daily.still_playing(ctx.tx, [player.id], ctx.current_day()):
         daily.end(ctx.tx, player.id)
         return LeaveResult(daily=True)
     return LeaveResult(room=leave_room(ctx))
