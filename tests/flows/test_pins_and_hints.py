@@ -63,6 +63,40 @@ async def test_unpin_clears_one_position_or_all(game):
     assert [each.symbols for each in await ada.chat.guessed()] == ["🍎🍓🍇🍒🍍🍋", NEAR]
 
 
+@pytest.mark.game(secret="🍎🍌🍇🍓", usual="")
+async def test_pinning_and_unpinning_leave_the_tapped_emojis_in_their_spots(game):
+    ada = await game.person("Ada")
+    await ada.says("/new")
+    for symbol in "🍎🍌🍇":
+        await ada.presses(symbol)
+
+    for command, slots in (
+        ("/pin 1 🍎", "🍎🍌🍇⬜"),
+        ("/pin 4 🍌", "🍎⬜🍇🍌"),
+        ("/pin 1 🍒", "🍒⬜🍇🍌"),
+        ("/unpin 1", "⬜⬜🍇🍌"),
+        ("/unpin", "⬜⬜🍇⬜"),
+        ("/pin 3 🍓", "⬜⬜🍓⬜"),
+        ("/unpin", "⬜⬜⬜⬜"),
+    ):
+        await ada.says(command, "/board")
+        assert has_message(ada.last, "composer", slots=slots), command
+
+
+@pytest.mark.game(secret="🍎🍌🍇🍓", usual="")
+async def test_a_pin_that_displaces_a_hint_leaves_the_tapped_emojis_in_their_spots(game):
+    ada = await game.person("Ada")
+    await ada.says("/new", "/hint")
+    await ada.presses("🍌")
+
+    await ada.says("/pin 4 🍎", "/board")
+    assert has_message(ada.last, "composer", slots="⬜🍌⬜🍎")
+    await ada.says("/unpin")
+    await ada.composes("🍇🍓")
+
+    assert ada.chat.winner == "Ada"
+
+
 async def test_pins_end_with_the_game(game):
     ada = await game.person("Ada")
     await ada.says("/new", "/pin 1 🍋", "/giveup yes", "/new")

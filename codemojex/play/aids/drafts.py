@@ -43,9 +43,11 @@ def pin(tx: Connection, game: GameView, player: Player, position: int, text: str
     if not game.takes_guesses(now):
         raise GameOver
     lock_player(tx, player.id)
-    slots = with_pin(load_pins(tx, game, player.id), position, text, game.keyboard)
+    earlier_pins = load_pins(tx, game, player.id)
+    slots = with_pin(earlier_pins, position, text, game.keyboard)
     values = {"game_id": game.id, "player_id": player.id, "position": position, "pinned_at": now}
     tx.execute(_upsert_pin(tx.dialect.name), {**values, "symbol": slots[position - 1]})
+    _realign(tx, game, player.id, with_hints(earlier_pins, hints.revealed_symbols(tx, game.id, player.id)))
     return slots
 
 
@@ -59,7 +61,10 @@ def unpin(tx: Connection, game: GameView, player: Player, position: int | None =
     if position is not None:
         check_position(position, game.places)
         condition &= pins.c.position == position
+    lock_player(tx, player.id)
+    earlier_pins = load_pins(tx, game, player.id)
     tx.execute(delete(pins).where(condition))
+    _realign(tx, game, player.id, with_hints(earlier_pins, hints.revealed_symbols(tx, game.id, player.id)))
     return load_pins(tx, game, player.id)
 
 
@@ -127,20 +132,26 @@ def complete_draft(symbols: Sequence[str], slots: Slots) -> list[str] | None:
 
 
 def place_hint(tx: Connection, game: GameView, player_id: int, hint: Hint, earlier_slots: Slots) -> None:
-    """Update a player's pins and draft after the player has received a hint.
-
-    This removes the pins that contradict the hint. A draft stores only the symbols of the free positions, and the hint
-    changes which positions are free. The draft is therefore rewritten so that its other symbols stay where they were.
+    """Remove the pins that contradict a new hint, and realign the player's draft.
 
     Args:
         earlier_slots: what `fixed_slots` returned before the hint was given.
     """
     is_contradicted = (pins.c.position == hint.position) != (pins.c.symbol == hint.symbol)
     tx.execute(delete(pins).where(pins.c.game_id == game.id, pins.c.player_id == player_id, is_contradicted))
+    _realign(tx, game, player_id, earlier_slots)
+
+
+def _realign(tx: Connection, game: GameView, player_id: int, earlier_slots: Slots) -> None:
+    """Rewrite a draft after its player's pins or hints have changed, so that its symbols stay in their positions.
+
+    A draft stores only the symbols of the free positions, so they would otherwise shift. A position that has become
+    free is left empty.
+    """
     draft = tx.execute(_SELECT_DRAFT, {"game": game.id, "player": player_id}).one_or_none()
     if draft is not None and draft.symbols:
         chosen_symbols = iter(draft.symbols)
-        row = [slot or next(chosen_symbols, GAP) for slot in earlier_slots]
+        row = [GAP if slot else next(chosen_symbols, GAP) for slot in earlier_slots]
         symbols = "".join(around_slots(fixed_slots(tx, game, player_id), row)).rstrip(GAP)
         tx.execute(_UPDATE_DRAFT, {"draft": draft.id, "symbols": symbols})
 
