@@ -34,7 +34,7 @@ def compute_reply(request: OpenQuestion, seed: str) -> NewNotice:
     edits: payloads.Replacing = {} if question.edits is None else {"edits": question.edits}
     if not turns:
         return reply_to(question, kinds.COACH_WAITS, edits)
-    if question.is_help:
+    if request.is_help:
         tip = _tip_data(request.symbols, turns, _to_hints(request), random.Random(seed))
         return reply_to(question, kinds.COACH_HELPS, payloads.CoachTip({**tip, **edits}))
     rng = random.Random("".join(guess.symbols for guess in request.guesses))

@@ -324,7 +324,7 @@ coachings = Table(
     Column("game_id", RowId, ForeignKey("games.id"), primary_key=True),
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
     Column("job_id", JobId, nullable=False, unique=True),  # the job of the latest request
-    # Whether the coach was asked during the game; if so, the game cannot raise the player's rating.
+    # Whether the coach gave a tip during the game; if so, the game cannot raise the player's rating.
     Column("helped", Boolean, nullable=False),
     Column("thread_id", TelegramId, nullable=False),  # the topic of the private chat to reply in
     Column("edits", TelegramId),  # the id of the message that the reply replaces

@@ -38,7 +38,7 @@ def reply(*moves: str | GivenHint, is_help: bool = False) -> Any:
             hints.append(move)
         else:
             guesses.append(ScoredGuess(move, 0, *score(move), len(hints)))
-    request = OpenQuestion(Question(1, 101, is_help), Mode.PEGS, SYMBOLS, guesses, hints)
+    request = OpenQuestion(Question(1, 101), Mode.PEGS, SYMBOLS, guesses, hints, is_help)
     return compute_reply(request, "job").data
 
 

@@ -9,7 +9,7 @@ from codemojex.play.aids.coaching import GivenHint, OpenQuestion, Question, Scor
 
 def test_a_game_gets_the_same_review_however_often_it_is_requested():
     guesses = [ScoredGuess("🍌🍎🍒🍍", 0, 0, 2), ScoredGuess("🍎🍌🍇🍓", 400, 4, 0)]
-    request = OpenQuestion(Question(1, 101, is_help=False), Mode.PEGS, "🍎🍌🍇🍓🍒🍍", guesses)
+    request = OpenQuestion(Question(1, 101), Mode.PEGS, "🍎🍌🍇🍓🍒🍍", guesses)
 
     first, *others = (compute_reply(request, f"job-{number}").data for number in range(3))
 
@@ -18,7 +18,7 @@ def test_a_game_gets_the_same_review_however_often_it_is_requested():
 
 def test_advice_keeps_a_hinted_emoji_in_its_spot():
     guesses = [ScoredGuess("🍌🍎🍒🍍", 0, 0, 2), ScoredGuess("🍌🍎🍍🍒", 0, 0, 2, hint_count=1)]
-    question = Question(1, 101, is_help=False)
+    question = Question(1, 101)
     request = OpenQuestion(question, Mode.PEGS, "🍎🍌🍇🍓🍒🍍", guesses, [GivenHint("🍇", 3)])
 
     _, second = compute_reply(request, "job").data["guesses"]

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from codemojex.store import schema
 from codemojex.testing.waiting import until_none
+from tests.support.statements import rows
 from tests.support.wording import has_message, level_name, message_text, option_name
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
@@ -55,6 +57,35 @@ async def test_coach_gives_tips_during_a_game_and_a_review_after_it(game):
         assert len(ada.chat.messages) == message_count + 1
     await ada.says(f"/coach {ada.chat.played.id}", "/coach please")
     assert message_text("refused-nothing-to-review") in ada.chat.texts[-2]
+
+
+async def rating_change(game):
+    [finish] = await rows(game.app.store, schema.finishes)
+    return finish.moved
+
+
+@pytest.mark.parametrize(
+    ("guesses", "answer", "can_gain"),
+    [
+        ([], "coach-waits", True),
+        (["🍎🍌🍍🍋🍉"], "coach-nothing", True),
+        (["🍌🍎🍇🍓🍒"], "coach-in", False),
+    ],
+)
+@pytest.mark.game(secret="🍎🍌🍇🍓🍒")
+async def test_only_a_tip_forfeits_the_rating_gain(game, guesses, answer, can_gain):
+    ada = await game.person("Ada")
+    await ada.says("/new easy classic")
+    await ada.guesses(*guesses)
+
+    await ada.says("/coach")
+    await ada.presses(message_text("coach-yes"))
+    assert has_message(ada.last, answer)
+    await ada.says("/coach")
+    assert has_message(ada.last, "coach-ask") == can_gain
+    await ada.guesses(ada.chat.secret)
+
+    assert (await rating_change(game) > 0) == can_gain
 
 
 async def test_coach_and_new_game_return_to_the_open_solo_game_after_the_daily(game):

@@ -66,7 +66,7 @@ async def test_coach_answers_exactly_once_despite_uncertain_commits(
     monkeypatch.setattr("codemojex.coach.worker._HEARTBEAT_MS", 20)
     monkeypatch.setattr("codemojex.coach.worker.compute_reply", lambda *_: NewNotice(ADA.id, "answer", {}))
     table = await open_table(store, mode=Mode.PEGS)
-    question = coaching.Question(table.game.id, ADA.id, is_help=True)
+    question = coaching.Question(table.game.id, ADA.id)
     await store.transact(lambda tx: coaching.ask(tx, question, emq.mint, T0))
 
     async with await emq.connect(valkey_url) as conn:

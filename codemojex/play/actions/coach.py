@@ -57,7 +57,7 @@ def ask(
         return NeedsConsent(game)
     edited_message_id = replaces if room.alone else None
     return _store_question(
-        ctx, Question(game.id, player_id, True, ctx.actor.topic_in(player_id), edited_message_id)
+        ctx, Question(game.id, player_id, ctx.actor.topic_in(player_id), edited_message_id)
     )
 
 
@@ -85,7 +85,7 @@ def _review(ctx: Context, game: GameView | None) -> QuestionAccepted:
     if game is None or not coaching.is_over(ctx.tx, game, player_id, ctx.today):
         raise NothingToReview
     _check_mode(game)
-    return _store_question(ctx, Question(game.id, player_id, False, ctx.actor.topic_in(player_id)))
+    return _store_question(ctx, Question(game.id, player_id, ctx.actor.topic_in(player_id)))
 
 
 def _check_help_allowed(ctx: Context, game: GameView, room: Room) -> None:

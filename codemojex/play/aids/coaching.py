@@ -1,7 +1,7 @@
 """Store players' questions to the coach, load the guesses needed to answer them, and store the answers.
 
-A row of `coachings` is a request, and remains as the record that a player was helped. It is marked as answered in
-the transaction that writes the answer, so it is answered once. Nothing here reads a secret.
+A row of `coachings` is a request. It is marked as answered in the transaction that writes the answer, so it is answered
+once. If the answer is a tip, the row remains as the record that the player was helped. Nothing here reads a secret.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import BigInteger, Connection, Text, bindparam, func, or_, select, update
+from sqlalchemy import BigInteger, Boolean, Connection, Text, bindparam, func, or_, select, update
 
 from codemojex.game.calendar import day_before
 from codemojex.game.modes import Mode
@@ -24,8 +24,9 @@ from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameState, GameView
+from codemojex.store.locks import lock_game, lock_player
 from codemojex.store.schema import AnyRow, coachings, finishes, games, guesses, hints, rooms
-from codemojex.store.statements import in_list, rows_from_json, upsert
+from codemojex.store.statements import rows_from_json, upsert
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +34,6 @@ class Question:
     """A question to the coach.
 
     Attributes:
-        is_help: the player is still playing, so the answer counts as help rather than a review.
         thread_id: the topic of their private chat to answer in, or 0.
         edits: the id of the message in that chat that the answer replaces.
         in_app: it was asked in the Mini App, which reads the answer with `review_states`. No message is sent.
@@ -41,7 +41,6 @@ class Question:
 
     game_id: int
     player_id: int
-    is_help: bool
     thread_id: int = 0
     edits: int | None = None
     in_app: bool = False
@@ -78,6 +77,7 @@ class OpenQuestion:
         symbols: the game's keyboard.
         guesses: the player's scored guesses, in order.
         hints: the player's hints, in order.
+        is_help: the player is still playing, so they get a tip rather than a review.
     """
 
     question: Question
@@ -85,6 +85,7 @@ class OpenQuestion:
     symbols: str
     guesses: Sequence[ScoredGuess]
     hints: Sequence[GivenHint] = ()
+    is_help: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,7 +118,7 @@ def ask_all(tx: Connection, questions: Collection[Question], mint: Mint, now: da
             "game_id": question.game_id,
             "player_id": question.player_id,
             "job_id": mint("JOB"),
-            "helped": question.is_help,
+            "helped": False,
             "thread_id": question.thread_id,
             "edits": question.edits,
             "in_app": question.in_app,
@@ -154,15 +155,26 @@ def find_question(tx: Connection, job_id: str) -> OpenQuestion | None:
     ]
     given_hints = [GivenHint(hint.symbol, hint.position) for hint in hint_rows]
     is_review = row.state == GameState.CLOSED or row.day is not None
-    question = Question(row.game_id, row.player_id, not is_review, row.thread_id, row.edits)
-    return OpenQuestion(question, Mode(row.mode), row.keyboard, scored_guesses, given_hints)
+    question = Question(row.game_id, row.player_id, row.thread_id, row.edits)
+    return OpenQuestion(question, Mode(row.mode), row.keyboard, scored_guesses, given_hints, not is_review)
 
 
 def answer(tx: Connection, job_id: str, draft: NewNotice, mint: Mint, now: datetime) -> list[NoticeRef]:
     """Write an answer to the outbox, unless another worker already has. A review is also stored for the app."""
     review = outbox.dump_data(draft.data) if draft.kind == kinds.COACH_REVIEWS.name else None
-    answered_row = tx.execute(_MARK_ANSWERED, {"job": job_id, "now": now, "new_review": review}).one_or_none()
+    params = {"job": job_id, "now": now, "new_review": review, "helps": _helps(tx, draft, now)}
+    answered_row = tx.execute(_MARK_ANSWERED, params).one_or_none()
     return [] if answered_row is None or answered_row.in_app else outbox.write_many(tx, mint, now, [draft])
+
+
+def _helps(tx: Connection, draft: NewNotice, now: datetime) -> bool:
+    """Return whether an answer has a tip for a game that is still open. Only such an answer forfeits a rating gain."""
+    if draft.kind != kinds.COACH_HELPS.name or draft.data["fact"] is None or draft.game_id is None:
+        return False
+    # The game stays locked, so it cannot be settled with a gain before the tip is recorded. The player is locked first,
+    # as in the transaction that stores their next question.
+    lock_player(tx, draft.chat_id)
+    return lock_game(tx, draft.game_id, now).open
 
 
 def review_states(tx: Connection, keys: Collection[tuple[int, int]]) -> dict[tuple[int, int], ReviewState]:
@@ -185,14 +197,9 @@ def clear_failure(tx: Connection, game_id: int, player_id: int) -> None:
     )
 
 
-def helped_players(tx: Connection, game_ids: Collection[int]) -> set[tuple[int, int]]:
-    """Return a (game id, player id) pair for each player whom the coach helped during these games."""
-    return {(row.game_id, row.player_id) for row in tx.execute(_SELECT_HELPED_PLAYERS, {"games": game_ids})}
-
-
 def was_helped(tx: Connection, game_id: int, player_id: int) -> bool:
     """Return whether the coach helped a player during a game."""
-    return (game_id, player_id) in helped_players(tx, [game_id])
+    return bool(tx.scalar(_SELECT_HELPED, {"game": game_id, "player": player_id}))
 
 
 def is_challenge(tx: Connection, game_id: int) -> bool:
@@ -242,7 +249,7 @@ def _upsert_question(dialect: str) -> Any:
     changes = {
         name: statement.excluded[name] for name in ("job_id", "thread_id", "edits", "in_app", "asked_at")
     }
-    changes |= {"helped": or_(coachings.c.helped, statement.excluded.helped), "answered_at": None}
+    changes |= {"answered_at": None}
     is_replaceable = ~_IS_UNANSWERED | (coachings.c.in_app & ~statement.excluded.in_app)
     return statement.on_conflict_do_update(
         index_elements=["game_id", "player_id"], set_=changes, where=is_replaceable
@@ -280,14 +287,13 @@ _MARK_ANSWERED = (
     .where(coachings.c.job_id == bindparam("job"), _IS_UNANSWERED)
     .values(
         answered_at=bindparam("now"),
+        helped=or_(coachings.c.helped, bindparam("helps", type_=Boolean)),
         review=func.coalesce(bindparam("new_review", type_=Text), coachings.c.review),
     )
     .returning(coachings.c.in_app)
 )
 _PLAYER_ROW = coachings.c.game_id == bindparam("game"), coachings.c.player_id == bindparam("player")
-_SELECT_HELPED_PLAYERS = select(coachings.c.game_id, coachings.c.player_id).where(
-    in_list(coachings.c.game_id, "games"), coachings.c.helped
-)
+_SELECT_HELPED = select(coachings.c.helped).where(*_PLAYER_ROW)
 _SELECT_CHALLENGE_GAME = select(games.c.id).where(
     games.c.id == bindparam("game"), or_(games.c.challenge_id.is_not(None), games.c.rematch_of.is_not(None))
 )

@@ -8,17 +8,20 @@ import pytest
 
 from codemojex.play.aids import coaching
 from codemojex.play.aids.coaching import Question
+from codemojex.play.outbox import kinds
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.rooms.games import EndReason
 from emq import mint
-from tests.play.makers import ADA, FAR, NEAR
+from tests.play.makers import ADA, FAR, NEAR, SECRET
 
 pytestmark = pytest.mark.slow
 
+FACT = {"symbols": "🍎", "number": 1}
 
-async def _ask(table, **fields) -> str:
+
+async def _ask(table) -> str:
     """Ask a question as Ada, and return its job id."""
-    question = Question(table.game.id, ADA.id, **{"is_help": True} | fields)
+    question = Question(table.game.id, ADA.id)
     await table.store.transact(lambda tx: coaching.ask(tx, question, mint, table.at(5)))
     [job] = await table.store.read(lambda tx: coaching.pending_jobs(tx, 10))
     return job.id
@@ -49,21 +52,48 @@ async def test_question_contains_only_scored_guesses(table):
     asked = await table.store.read(_question_reader(await _ask(table)))
 
     assert [(each.symbols, each.points) for each in asked.guesses] == [(NEAR, 560)]
-    assert asked.question.is_help
+    assert asked.is_help
 
 
-async def test_coach_help_flag_survives_a_later_review_request(table):
-    # Ask during the game, and again after it has ended.
-    job = await _ask(table)
-    answer = NewNotice(ADA.id, "coach_waits", {})
+async def _answer(table, job: str, answer: NewNotice) -> None:
     await table.store.transact(lambda tx: coaching.answer(tx, job, answer, mint, table.at(6)))
+
+
+async def _was_helped(table) -> bool:
+    return await table.store.read(lambda tx: coaching.was_helped(tx, table.game.id, ADA.id))
+
+
+def _tip(table, fact=FACT) -> NewNotice:
+    return kinds.COACH_HELPS.to(ADA.id, {"left": 9, "fact": fact}, player_id=ADA.id, game_id=table.game.id)
+
+
+async def test_help_is_recorded_with_the_first_tip_and_outlasts_later_answers(table):
+    without_tip = [
+        NewNotice(ADA.id, "coach_waits", {}),
+        NewNotice(ADA.id, "coach_fails", {}),
+        _tip(table, None),
+    ]
+    for answer in without_tip:
+        await _answer(table, await _ask(table), answer)
+        assert not await _was_helped(table), answer.kind
+
+    for answer in (_tip(table), *without_tip):
+        await _answer(table, await _ask(table), answer)
+        assert await _was_helped(table), answer.kind
+
     await table.settle(EndReason.GAVE_UP)
-    other = await _ask(table, is_help=False)
+    await _ask(table)
+    assert await _was_helped(table)
 
-    helped = await table.store.read(lambda tx: coaching.helped_players(tx, [table.game.id]))
 
-    assert other != job
-    assert helped == {(table.game.id, ADA.id)}
+async def test_a_tip_that_comes_after_the_game_has_ended_is_no_help(table):
+    job = await _ask(table)
+    await table.guess(SECRET)
+    await table.settle(EndReason.CRACKED)
+
+    await _answer(table, job, _tip(table))
+
+    assert not await _was_helped(table)
 
 
 def _question_reader(job: str):

@@ -58,7 +58,7 @@ def request_many(
                 session.rates.charge(ctx.actor.id, [RateLimitKind.COACH], ctx.at)
             except TooManyRequests as refusal:
                 return refusal
-            questions.append(Question(*key, is_help=False, in_app=True))
+            questions.append(Question(*key, in_app=True))
             states[key], ctx.effects.requests = ReviewState(pending=True), True
         return state.data
 
