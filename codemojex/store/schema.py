@@ -310,7 +310,7 @@ hints = Table(
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
     Column("number", Integer, primary_key=True, autoincrement=False),  # 1 or 2
     Column("symbol", Text, nullable=False),
-    Column("asked_at", UtcDateTime, nullable=False),
+    Column("asked_at", UtcDateTime, nullable=False),  # see `move_times` in play/aids/hints.py
     # The symbol's 1-based position; null in hints from before version 0.3.0, which revealed only the symbol.
     Column("position", Integer),
     UniqueConstraint("game_id", "player_id", "symbol"),

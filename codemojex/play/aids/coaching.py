@@ -18,6 +18,7 @@ from sqlalchemy import BigInteger, Boolean, Connection, Text, bindparam, func, o
 from codemojex.game.calendar import day_before
 from codemojex.game.modes import Mode
 from codemojex.play.admission.guesses import GuessJob, guess_job
+from codemojex.play.aids.hints import move_times
 from codemojex.play.daily import daily
 from codemojex.play.outbox import kinds, outbox
 from codemojex.play.outbox.new_notice import NewNotice
@@ -143,15 +144,18 @@ def find_question(tx: Connection, job_id: str) -> OpenQuestion | None:
         return None
     player_in_game = {"game": row.game_id, "player": row.player_id}
     hint_rows = tx.execute(_SELECT_HINTS, player_in_game).all()
+    guess_rows = tx.execute(_SELECT_SCORED_GUESSES, player_in_game).all()
     scored_guesses = [
         ScoredGuess(
             each.symbols,
             each.points,
             each.exact,
             each.misplaced,
-            sum(hint.asked_at <= each.admitted_at for hint in hint_rows),
+            sum(hint.asked_at <= guessed_at for hint in hint_rows),
         )
-        for each in tx.execute(_SELECT_SCORED_GUESSES, player_in_game)
+        for each, guessed_at in zip(
+            guess_rows, move_times(each.admitted_at for each in guess_rows), strict=True
+        )
     ]
     given_hints = [GivenHint(hint.symbol, hint.position) for hint in hint_rows]
     is_review = row.state == GameState.CLOSED or row.day is not None

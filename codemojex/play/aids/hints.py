@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from functools import partial
+from itertools import accumulate
 from random import Random
 from typing import Any, Final
 
@@ -30,6 +31,7 @@ from codemojex.store.threads import compute_in_thread
 
 MAX_HINTS: Final = 2
 
+_TICK: Final = timedelta(microseconds=1)  # the precision of a stored time
 _COLUMN_NAMES: Final = [(f"hint_symbol_{n}", f"hint_position_{n}") for n in range(1, MAX_HINTS + 1)]
 _SELECT_HINTS: Final = (
     select(hints.c.symbol, hints.c.position)
@@ -37,7 +39,7 @@ _SELECT_HINTS: Final = (
     .order_by(hints.c.number)
 )
 _SELECT_OWN_GUESSES: Final = (
-    select(guesses.c.symbols)
+    select(guesses.c.symbols, guesses.c.admitted_at)
     .where(guesses.c.game_id == bindparam("game"), guesses.c.player_id == bindparam("player"))
     .order_by(guesses.c.number)
 )
@@ -95,7 +97,7 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime, today: st
         raise OutOfGuesses(game.guess_limit)
     if is_cracked:
         raise AlreadySolved if is_daily else GameOver
-    last_guess = own_guesses[-1] if own_guesses else None
+    last_guess = own_guesses[-1].symbols if own_guesses else None
     position = compute_in_thread(
         lambda: choose_position(game.keyboard, clues, earlier_hints, last_guess, Random)
     )
@@ -108,11 +110,22 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime, today: st
         tx.execute(update(hints).where(*is_same_hint).values(position=position))
     else:
         number += 1
-        values = {"number": number, "symbol": symbol, "position": position, "asked_at": now}
+        asked_at = move_times([*(guess.admitted_at for guess in own_guesses), now])[-1]
+        values = {"number": number, "symbol": symbol, "position": position, "asked_at": asked_at}
         tx.execute(insert(hints).values(game_id=game.id, player_id=player.id, **values))
     # In a shared game, a hint can change everyone's rank.
     changes.note(tx, changes.player(player.id) if is_daily else changes.game(game.id))
     return Hint(symbol, position, number, MAX_HINTS - number)
+
+
+def move_times(times: Iterable[datetime]) -> list[datetime]:
+    """Return the times of a player's moves, each delayed just enough to be later than the one before.
+
+    All writes of a transaction have the same time, so the stored times alone cannot say whether a guess or a hint came
+    first. A hint therefore stores the time that this function gives it after the player's earlier guesses. It came
+    before a guess exactly if that time is not later than the one that this function gives the guess.
+    """
+    return list(accumulate(times, lambda earlier, time: max(time, earlier + _TICK)))
 
 
 def revealed_symbols(tx: Connection, game_id: int, player_id: int) -> list[RevealedSymbol]:
@@ -149,8 +162,8 @@ def hints_in_row(row: AnyRow) -> tuple[RevealedSymbol, ...]:
     )
 
 
-def _own_guesses(tx: Connection, game_id: int, player_id: int) -> Sequence[str]:
-    return tx.scalars(_SELECT_OWN_GUESSES, {"game": game_id, "player": player_id}).all()
+def _own_guesses(tx: Connection, game_id: int, player_id: int) -> Sequence[AnyRow]:
+    return tx.execute(_SELECT_OWN_GUESSES, {"game": game_id, "player": player_id}).all()
 
 
 def _is_cracked(tx: Connection, game_id: int, player_id: int | None = None) -> bool:
