@@ -38,15 +38,18 @@ class Phones:
         self._browser, self._device, self._game, self._site = browser, device, game, site
         self.all: list[Phone] = []
 
-    async def of(self, name: str, chat: str = "codemojex", query: str = "", **options: Any) -> Phone:
+    async def of(
+        self, name: str, chat: str = "codemojex", query: str = "", host: str = "127.0.0.1", **options: Any
+    ) -> Phone:
         """Return this player's phone, with a chat open.
 
         Args:
             query: the web client's query string, such as ``?version=6.0``.
+            host: the name by which the phone reaches the web client.
             options: those of Playwright's ``new_context``.
         """
         await self._game.person(name)
-        url = self._site.url
+        url = self._site.url.replace("127.0.0.1", host)
         allowed = (url, self._game.app.settings.miniapp_url)
         phone = await Phone.start(self._browser, self._device, allowed, **options)
         self.all.append(phone)

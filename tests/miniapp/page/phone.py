@@ -48,10 +48,8 @@ class Phone(Tab):
             viewport={"width": device.width, "height": device.height},
             color_scheme=device.scheme,
             device_scale_factor=2 if SCREENSHOTS else 1,
-            has_touch=True,
-            is_mobile=True,
             # Animations make a test take twice as long, so the tests that cover them turn them on.
-            **{"reduced_motion": "reduce"} | options,
+            **{"reduced_motion": "reduce", "has_touch": True, "is_mobile": True} | options,
         )
         await context.add_init_script(_WATCH)
         return cls(await context.new_page(), device, allowed)

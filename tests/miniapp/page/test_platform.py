@@ -115,7 +115,9 @@ async def test_the_oldest_telegram_client_gets_only_requests_that_it_knows(game,
     await app.cracks(SECRET)
     await app.taps(message_text("app-challenge"))
     await phone.shares_to("Fruit")
+    await expect(phone.sheet).to_be_hidden()  # before 7.0, a link closes the app
 
+    app = await phone.launches()
     await app.taps(message_text("app-menu"), message_text("app-settings"))
     reminder = app.sheet.get_by_role("switch", name=message_text("app-remind"))
     await reminder.tap()

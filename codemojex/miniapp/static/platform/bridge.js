@@ -44,10 +44,21 @@ export function parseObject(json) {
 
 window.onTelegramEvent = (type, data) => listeners.get(type)?.(Object(data));
 
+/** The events that follow a click on the client's own button or dialog, which has taken the keyboard from the page. */
+const CLIENT_CLICKS = [
+  "back_button_pressed",
+  "write_access_requested",
+  "prepared_message_sent",
+  "prepared_message_failed",
+];
+
 if (isFramed) {
+  // A client need not focus its frame. If the browser refuses this request, the player's first click gives the focus.
+  window.focus();
   addEventListener("message", ({ source, data }) => {
     if (source !== parent) return;
     const { eventType, eventData } = parseObject(data);
+    if (CLIENT_CLICKS.includes(eventType)) window.focus();
     onTelegramEvent(eventType, eventData);
   });
   on("reload_iframe", () => {

@@ -1,5 +1,7 @@
 /** Feedback that is not part of the state: screen reader announcements and one-off animations. */
 
+import { isFramed } from "../platform/bridge.js";
+
 export const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 /** @param {string} text */
@@ -21,6 +23,8 @@ export function shake(selector) {
 
 /** @param {string} selector */
 export function focus(selector) {
+  // Focusing an element in a frame would take the keyboard from a player who is writing in the chat beside it.
+  if (isFramed && !document.hasFocus()) return;
   const element = document.querySelector(selector);
   if (element instanceof HTMLElement) element.focus({ preventScroll: true });
 }

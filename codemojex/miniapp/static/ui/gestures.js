@@ -37,8 +37,12 @@ export function gestures({ tap, hold, drop }) {
     onkeydown() {
       handled = false;
     },
-    /** @param {MouseEvent} event Cancelled, so that the button does not take focus and Enter still submits. */
-    onmousedown: (event) => event.preventDefault(),
+    /** @param {MouseEvent} event The page takes the focus instead of the button, so that Enter submits the guess. */
+    onmousedown(event) {
+      event.preventDefault();
+      if (document.activeElement instanceof HTMLElement) document.activeElement.blur();
+      window.focus(); // in a frame, the cancelled event leaves the keyboard with the client
+    },
     /** @param {MouseEvent} event */
     onclick(event) {
       if (!handled || event.detail === 0) tap();

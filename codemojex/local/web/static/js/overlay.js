@@ -239,6 +239,8 @@ function showDialog(dialog) {
   dialog.addEventListener("close", () => dialog.remove());
   dialog.addEventListener("click", (event) => event.target === dialog && dialog.close());
   document.body.append(dialog);
+  // The browser would give the focus back to a Mini App when the dialog closes, which an app cannot rely on.
+  if (document.activeElement instanceof HTMLIFrameElement) document.activeElement.blur();
   dialog.showModal();
   return dialog;
 }

@@ -1,4 +1,5 @@
 // Shows one Mini App in an iframe below a header, and implements the client's side of Telegram's postMessage protocol.
+// Like Telegram Desktop on Linux, it never focuses the frame, so the app must take the keyboard itself.
 
 import { h, icon } from "./dom.js";
 
@@ -39,7 +40,10 @@ const THEME_VARIABLES = {
 
 export class Sheet {
   #listenerAbort = new AbortController();
-  #resizeObserver = new ResizeObserver(() => this.#sendLayout());
+  #resizeObserver = new ResizeObserver(() => {
+    this.#sendViewport();
+    this.#sendSafeArea();
+  });
   #appReady = false; // until the app sends a message, the frame may still hold about:blank
 
   /** `client` handles `close()`, `openLink(url)`, `sharePrepared(id)` and `allowMessages()`. */
@@ -82,14 +86,10 @@ export class Sheet {
     this.#resizeObserver.observe(this.frame);
   }
 
-  focus() {
-    this.frame.focus();
-  }
-
   setVisible(visible) {
     if (this.element.hidden !== visible) return;
     this.element.hidden = !visible;
-    this.#send("visibility_changed", { is_visible: visible });
+    if (supports("8.0")) this.#send("visibility_changed", { is_visible: visible });
   }
 
   sendTheme() {
@@ -121,13 +121,14 @@ export class Sheet {
     switch (type) {
       case "web_app_request_theme":
         return this.sendTheme();
-      case "web_app_expand":
       case "web_app_request_viewport":
+        return this.#sendViewport();
       case "web_app_request_safe_area":
+        return this.#sendSafeArea();
       case "web_app_request_content_safe_area":
-        return this.#sendLayout();
+        // The header is outside the iframe, so none of the client's controls cover the app.
+        return this.#send("content_safe_area_changed", { top: 0, right: 0, bottom: 0, left: 0 });
       case "web_app_setup_back_button":
-        if (!data.is_visible && document.activeElement === this.back) this.focus();
         this.back.hidden = !data.is_visible;
         return;
       case "web_app_set_header_color":
@@ -137,7 +138,10 @@ export class Sheet {
       case "web_app_open_link":
         return this.client.openLink(String(data.url));
       case "web_app_open_tg_link":
-        return this.client.openLink(`https://t.me/${String(data.path_full).replace(/^\//u, "")}`);
+        this.client.openLink(`https://t.me/${String(data.path_full).replace(/^\//u, "")}`);
+        // From version 7.0, the app stays open, even where it covers the chat.
+        if (!supports("7.0")) this.client.close();
+        return;
       case "web_app_send_prepared_message": {
         const error = SHARE_ERROR ?? (await this.client.sharePrepared(String(data.id)));
         return error ? this.#send("prepared_message_failed", { error }) : this.#send("prepared_message_sent");
@@ -149,26 +153,21 @@ export class Sheet {
     }
   }
 
-  #sendLayout() {
+  #sendViewport() {
     if (this.element.hidden) return;
-    const style = getComputedStyle(this.element);
-    const insets = (size) => Object.fromEntries(SIDES.map((side) => [side, size(side)]));
     this.#send("viewport_changed", {
       width: this.frame.clientWidth,
       height: this.frame.clientHeight,
       is_expanded: true,
       is_state_stable: true,
     });
+  }
+
+  #sendSafeArea() {
     if (!supports("8.0")) return;
-    this.#send(
-      "safe_area_changed",
-      insets((side) => Number.parseFloat(style.getPropertyValue(`--app-inset-${side}`)) || 0),
-    );
-    // The insets are 0 because the header is outside the iframe, so none of the client's controls cover the app.
-    this.#send(
-      "content_safe_area_changed",
-      insets(() => 0),
-    );
+    const style = getComputedStyle(this.element);
+    const inset = (side) => Number.parseFloat(style.getPropertyValue(`--app-inset-${side}`)) || 0;
+    this.#send("safe_area_changed", Object.fromEntries(SIDES.map((side) => [side, inset(side)])));
   }
 
   /** Use a theme colour or `#rrggbb` as the header's background, and keep its text readable. */

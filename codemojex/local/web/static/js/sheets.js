@@ -6,7 +6,6 @@ import { Sheet } from "./sheet.js";
 
 // Limit the open apps: each holds a connection for its event stream, and a browser allows only six per server.
 const MAX_OPEN_APPS = 4;
-const PHONE_LAYOUT = matchMedia("(max-width: 759px)");
 
 export class Sheets {
   /** `follow(url)` opens a link to the bot, and returns false for any other link. */
@@ -41,7 +40,6 @@ export class Sheets {
     this.runId = runId;
     this.parent.append(sheet.element);
     this.draw();
-    sheet.focus();
   }
 
   /** Show the current person's app. The other apps are hidden but keep running. */
@@ -71,7 +69,6 @@ export class Sheets {
       const chat = await askChat(text, this.#shareTargets(person));
       if (chat) await this.actions.act("say", { person, chat: chat.id, text });
     } else if (!this.follow(url)) window.open(url, "_blank", "noopener,noreferrer");
-    else if (PHONE_LAYOUT.matches && !url.searchParams.has("startapp")) this.#remove(person); // the app hides the chat
   }
 
   /** Ask for a chat and send a prepared message to it. Resolves to null on success, or to Telegram's error code. */
