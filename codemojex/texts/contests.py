@@ -63,33 +63,35 @@ def membership_lines(
 ) -> list[Html]:
     """Give the reader's rank in each group, and name the groups that show their result or are new.
 
-    A warning about a membership that is about to lapse comes first, where it is seen without scrolling.
+    A warning about a membership that is about to lapse comes first, where it is seen without scrolling. The other lines
+    repeat a name only to tell groups apart.
     """
+    title = partial(_short_title, language)
 
-    def naming(key: str, named: Sequence[Membership]) -> list[Html]:
-        return (
-            [language.say(key, groups=_join(language, named, partial(_short_title, language)))]
-            if named
-            else []
-        )
+    def naming(key: str, named: Sequence[Membership], **values: object) -> list[Html]:
+        return [language.say(key, groups=_join(language, named, title), **values)] if named else []
 
+    listed, new = (
+        [each for each in groups if each.chat_id in standings],
+        [each for each in groups if each.is_new],
+    )
     return [
         *naming("contest-lapsing", [each for each in groups if each.lapses_soon]),
         *(
-            _standing_line(language, each, standing)
-            for each in groups
-            if (standing := standings.get(each.chat_id))
+            _standing_line(
+                language, title(each) if len(listed) > 1 else language.say("contest-your-group"), standing
+            )
+            for each in listed
+            if (standing := standings[each.chat_id])
         ),
-        *naming("contest-listed", [each for each in groups if each.chat_id in standings]),
-        *naming("contest-first-result", [each for each in groups if each.is_new]),
+        *naming("contest-listed", listed),
+        *naming("contest-first-result", new, is_listed=int(new == listed)),
     ]
 
 
-def _standing_line(language: Language, group: Membership, standing: Standing) -> Html:
+def _standing_line(language: Language, group: Html, standing: Standing) -> Html:
     rank = language.say("rank", standing.rank, of=standing.finishers)
-    return language.say(
-        "contest-standing", standing.finishers, group=_short_title(language, group), rank=rank
-    )
+    return language.say("contest-standing", standing.finishers, group=group, rank=rank)
 
 
 def _short_title(language: Language, group: Membership) -> Html:

@@ -81,7 +81,10 @@ class Language:
         return Html(f'<tg-time unix="{timestamp}" format="dt">{text}</tg-time>')
 
     def time_left(self, timestamp: int, now: int) -> Html:
-        """Format the time until ``timestamp`` as a countdown that Telegram updates by itself."""
+        """Format the time until ``timestamp`` as a countdown that Telegram updates by itself.
+
+        The client writes it in its own language, so a message must set it off with a colon.
+        """
         hours, minutes = divmod(-(-max(60, timestamp - now) // 60), 60)
         key = "in-minutes" if not hours else "in-hours-minutes" if minutes else "in-hours"
         text = self.say(key, hours=hours, minutes=minutes)

@@ -153,7 +153,8 @@ async def test_a_result_gives_the_players_rank_in_the_group(game, monkeypatch):
     ):
         await play(player, *score)
         place = message_text("rank", n=rank or 0, of=finishers)
-        expected = message_text("contest-standing", n=finishers, group="Fruit", rank=place) if rank else ""
+        name = message_text("contest-your-group")
+        expected = message_text("contest-standing", n=finishers, group=name, rank=place) if rank else ""
         assert line(player.alone.last, "📊") == expected
 
     monkeypatch.setattr(contestants, "_MAX_RANKED_CONTESTS", 0)

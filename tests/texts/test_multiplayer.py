@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from datetime import date
 from typing import Any
 
 import pytest
 
 from codemojex.game.modes import Mode
+from codemojex.play.daily import contestants
 from codemojex.play.daily.daily import SharedDaily
 from codemojex.play.friends.news import News
 from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
@@ -14,6 +16,10 @@ from codemojex.play.rooms.members import Member
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.play.views.scorecards import daily_scorecard
 from codemojex.texts import Texts, texts_in
+from codemojex.texts.contests import membership_lines
+from codemojex.texts.daily import title
+from codemojex.texts.language import language, languages
+from tests.support.catalogs import variables
 from tests.texts import makers
 from tests.texts.makers import visible_text
 
@@ -111,7 +117,7 @@ def test_the_daily_result_shows_par_the_chart_the_streak_and_the_calendar() -> N
 🗓 Your days, a week per row:
 ⬜✅⬜✅❌🧊✅
 
-⏳ Next puzzle in 7 h 12 min."""
+⏳ Next puzzle: in 7 h 12 min."""
     )
     assert "The code was 🍎🍌🍇🍓🍒🍍" in missed
     assert "not cracked · 10% ← you" in missed
@@ -189,3 +195,47 @@ def test_a_daily_card_mentions_leave_only_while_the_player_can_guess() -> None:
     for playing in (True, False):
         card = makers.card(puzzle, day="2026-11-30", playing=playing)
         assert ("/leave" in TEXTS.card(card, makers.NOON).text) == playing
+
+
+@pytest.mark.parametrize("code", languages())
+@pytest.mark.parametrize("standing", [contestants.Standing(1, 1), contestants.Standing(2, 3), None])
+@pytest.mark.parametrize("is_new", [True, False])
+def test_a_result_names_the_players_only_group_once(code, standing, is_new) -> None:
+    groups = [contestants.Membership(-1, "Fruit", is_new=is_new)]
+
+    lines = membership_lines(language(code), groups, {-1: standing})
+
+    assert len(lines) == 1 + is_new + (standing is not None)
+    assert "\n".join(lines).count("Fruit") == 1
+
+
+@pytest.mark.parametrize("code", languages())
+@pytest.mark.parametrize(
+    ("new_ids", "ranked_ids", "counts"),
+    [({-1, -2}, set(), [1, 1]), ({-1, -2}, {-1, -2}, [2, 2]), ({-2}, {-1}, [2, 2]), ({-3}, set(), [1, 1])],
+)
+def test_a_result_repeats_a_name_only_to_tell_groups_apart(code, new_ids, ranked_ids, counts) -> None:
+    titles = {-1: "Fruit", -2: "Nuts", -3: "Work"}
+    groups = [contestants.Membership(id, title, is_new=id in new_ids) for id, title in titles.items()]
+    standings = {id: contestants.Standing(1, 2) if id in ranked_ids else None for id in (-1, -2)}
+
+    text = "\n".join(membership_lines(language(code), groups, standings))
+
+    assert [text.count(title) for title in titles.values()] == [*counts, -3 in new_ids]
+
+
+@pytest.mark.parametrize("code", languages())
+def test_no_title_of_a_post_begins_like_a_players_row(code) -> None:
+    say = language(code).say
+    week = [title(language(code), date(2026, 12, day), 5) for day in range(1, 8)]
+    marks = {"🎉", "🏁", "👑", say("contest-streak", 2)[0]}
+
+    assert marks.isdisjoint(each[0] for each in week)
+
+
+@pytest.mark.parametrize("code", languages())
+def test_a_countdown_follows_a_colon_because_the_client_writes_it_in_its_own_language(code) -> None:
+    keys = [key for key, names in variables("en").items() if "left" in names]
+
+    assert {"daily-next", "card-closes", "reminder"} <= set(keys)
+    assert [key for key in keys if ": LEFT" not in language(code).say(key, left="LEFT")] == []

@@ -111,8 +111,8 @@ async def test_a_group_that_plays_only_in_the_app_is_warned_and_keeps_its_posts(
             await app.daily()
             await finish_in_app(app, place)
             ending = "\n".join((await app.client.call("GET", "api/friends"))["friends"]["contests"]["lines"])
-            rank = message_text("rank", n=place, of=place)
-            assert message_text("contest-standing", n=place, group="Fruit", rank=rank) in ending, day
+            rank, name = message_text("rank", n=place, of=place), message_text("contest-your-group")
+            assert message_text("contest-standing", n=place, group=name, rank=rank) in ending, day
             assert has_message(ending, "contest-first-result") == (day == 0)
             if has_message(ending.splitlines()[0], "contest-lapsing", groups="Fruit"):
                 is_warned = True

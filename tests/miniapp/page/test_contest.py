@@ -40,7 +40,8 @@ async def test_the_ending_names_each_group_with_the_rank_and_the_way_to_leave(ga
     await app.shows("ending")
 
     rank = message_text("rank", language=language, n=1, of=2)
-    await app.reads(message_text("contest-standing", language=language, n=2, group="Fruit", rank=rank))
+    name = "Fruit" if len(titles) > 1 else message_text("contest-your-group", language=language)
+    await app.reads(message_text("contest-standing", language=language, n=2, group=name, rank=rank))
     await expect(app.frame.locator("section.card p", has_text=rank)).to_have_count(len(titles))
     await app.check(f"contest-{len(titles)}-{language}")
     await phone.is_sent_to_chat(app.button(message_text("app-my-groups", language=language)), "groups")

@@ -1,7 +1,7 @@
 ### The daily puzzle.
 
 daily-title = 📅 <b>Daily puzzle, { $day }</b> · { $places } emojis, same code for everyone
-daily-title-big = 🎉 <b>Weekend puzzle, { $day }</b> · { $places } emojis, same code for everyone
+daily-title-big = 🌶️ <b>Weekend puzzle, { $day }</b> · { $places } emojis, same code for everyone
 daily-now = Want to finish later? Send /leave.
 daily-cracked =
     { $n ->
@@ -24,7 +24,7 @@ daily-weeks =
        *[other] 🎉 That's { $n } full weeks!
     }
 daily-calendar = 🗓 Your days, a week per row:
-daily-next = ⏳ Next puzzle { $left }.
+daily-next = ⏳ Next puzzle: { $left }.
 daily-next-now = 📅 A new puzzle is ready: /daily
 daily-streak =
     { $n ->

@@ -37,8 +37,14 @@ contest-standing =
         [1] 📊 { $group }: you're the first to finish.
        *[other] 📊 { $group }: you're { $rank } so far.
     }
+contest-your-group = Your group
 contest-listed = 👥 Your result is shared with { $groups }.
-contest-first-result = 🏅 You've joined the contest in { $groups }. Your result counts every day, wherever you play. To leave, tap My groups.
+# $is_listed is 1 if contest-listed has just named the same groups.
+contest-first-result =
+    { $is_listed ->
+        [1] 🏅 You've joined the contest there.
+       *[0] 🏅 You've joined the contest in { $groups }.
+    } Your result counts every day, wherever you play. To leave, tap My groups.
 contest-lapsing = ⏳ Still in { $groups }? Tap Play on the daily post there to stay in the contest.
 contest-left-out = 🏅 You're not in the group's contest. To join, go back to the group and tap Play on its daily post.
 contest-posted = 📅 Today's puzzle is posted here. Tap Play on it.

@@ -1,6 +1,6 @@
 ### The daily reminder and time zones.
 
-reminder = 📅 Today's puzzle is waiting! It closes { $left }.
+reminder = 📅 Today's puzzle is waiting! Deadline: { $left }.
 reminder-streak =
     { $n ->
         [1] 🔥 Play now to keep your streak going!

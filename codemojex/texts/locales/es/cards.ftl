@@ -8,7 +8,7 @@ card-room = 👥 <b>Sala { $code }</b> · nivel { $level }
 card-challenge = ⚔️ <b>Duelo</b> · nivel { $level }
 card-over = El código era { $symbols }
 card-until = ⏳ fin: { $time }
-card-closes = ⏳ Este reto se cierra { $left }.
+card-closes = ⏳ Cierre de este reto: { $left }.
 card-streak =
     { $n ->
         [one] 🔥 Racha de { $n } día

@@ -1,7 +1,7 @@
 ### El reto diario.
 
 daily-title = 📅 <b>Reto diario, { $day }</b> · { $places } emojis, el mismo código para todos
-daily-title-big = 🎉 <b>Reto del fin de semana, { $day }</b> · { $places } emojis, el mismo código para todos
+daily-title-big = 🌶️ <b>Reto del fin de semana, { $day }</b> · { $places } emojis, el mismo código para todos
 daily-now = ¿Prefieres seguir más tarde? Envía /leave.
 daily-cracked =
     { $n ->
@@ -23,7 +23,7 @@ daily-weeks =
        *[other] 🎉 ¡{ $n } semanas completas!
     }
 daily-calendar = 🗓 Tus días, una semana por fila:
-daily-next = ⏳ Próximo reto { $left }.
+daily-next = ⏳ Próximo reto: { $left }.
 daily-next-now = 📅 Ya hay un reto nuevo: /daily
 daily-streak =
     { $n ->

@@ -37,8 +37,13 @@ contest-standing =
         [1] 📊 { $group }: nadie terminó antes que tú.
        *[other] 📊 { $group }: por ahora, { $rank }.
     }
+contest-your-group = Tu grupo
 contest-listed = 👥 Tu resultado se comparte con { $groups }.
-contest-first-result = 🏅 Ya participas en el torneo de { $groups }. Tu resultado cuenta cada día, juegues donde juegues. Para salir, toca Mis grupos.
+contest-first-result =
+    { $is_listed ->
+        [1] 🏅 Ya participas en su torneo.
+       *[0] 🏅 Ya participas en el torneo de { $groups }.
+    } Tu resultado cuenta cada día, juegues donde juegues. Para salir, toca Mis grupos.
 contest-lapsing = ⏳ ¿Sigues en { $groups }? Toca Jugar en su publicación diaria para seguir en el torneo.
 contest-left-out = 🏅 No participas en el torneo del grupo. Para unirte, vuelve al grupo y toca Jugar en el reto del día.
 contest-posted = 📅 El reto de hoy ya está publicado aquí. Toca su botón Jugar.

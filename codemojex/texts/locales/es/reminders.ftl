@@ -1,6 +1,6 @@
 ### El recordatorio diario y las zonas horarias.
 
-reminder = 📅 ¡Te espera el reto de hoy! Termina { $left }.
+reminder = 📅 ¡Te espera el reto de hoy! Cierre: { $left }.
 reminder-streak =
     { $n ->
         [1] 🔥 ¡Juega ahora para mantener tu racha!

@@ -8,7 +8,7 @@ card-room = 👥 <b>Sala { $code }</b> · Nível { $level }
 card-challenge = ⚔️ <b>Desafio</b> · Nível { $level }
 card-over = O código era { $symbols }
 card-until = ⏳ até { $time }
-card-closes = ⏳ Este enigma fecha { $left }.
+card-closes = ⏳ Fim deste enigma: { $left }.
 card-streak =
     { $n ->
         [one] 🔥 Sequência de { $n } dia

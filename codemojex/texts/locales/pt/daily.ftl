@@ -1,7 +1,7 @@
 ### The daily puzzle.
 
 daily-title = 📅 <b>Enigma do dia, { $day }</b> · { $places } emojis, o mesmo código para todo mundo
-daily-title-big = 🎉 <b>Enigma de fim de semana, { $day }</b> · { $places } emojis, o mesmo código para todo mundo
+daily-title-big = 🌶️ <b>Enigma de fim de semana, { $day }</b> · { $places } emojis, o mesmo código para todo mundo
 daily-now = Quer terminar depois? Mande /leave.
 daily-cracked =
     { $n ->
@@ -24,7 +24,7 @@ daily-weeks =
        *[other] 🎉 { $n } semanas inteiras!
     }
 daily-calendar = 🗓 Seus dias, uma semana por linha:
-daily-next = ⏳ Próximo enigma { $left }.
+daily-next = ⏳ Próximo enigma: { $left }.
 daily-next-now = 📅 Já tem enigma novo: /daily
 daily-streak =
     { $n ->

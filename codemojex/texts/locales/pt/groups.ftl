@@ -36,8 +36,13 @@ contest-standing =
         [1] 📊 { $group }: ninguém terminou antes de você.
        *[other] 📊 { $group }: por enquanto, { $rank }.
     }
+contest-your-group = Seu grupo
 contest-listed = 👥 Seu resultado é compartilhado com { $groups }.
-contest-first-result = 🏅 Você entrou no torneio de { $groups }. Seu resultado conta todo dia, onde quer que você jogue. Para sair, toque em Meus grupos.
+contest-first-result =
+    { $is_listed ->
+        [1] 🏅 Você entrou no torneio de lá.
+       *[0] 🏅 Você entrou no torneio de { $groups }.
+    } Seu resultado conta todo dia, onde quer que você jogue. Para sair, toque em Meus grupos.
 contest-lapsing = ⏳ Ainda está em { $groups }? Toque em Jogar no post diário de lá para continuar no torneio.
 contest-left-out = 🏅 Você não está no torneio do grupo. Para entrar, volte ao grupo e toque em Jogar no enigma do dia.
 contest-posted = 📅 O enigma de hoje já está publicado aqui. Toque em Jogar nele.

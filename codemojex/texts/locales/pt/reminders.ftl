@@ -1,6 +1,6 @@
 ### The daily reminder and time zones.
 
-reminder = 📅 O enigma de hoje está esperando você! Ele termina { $left }.
+reminder = 📅 O enigma de hoje está esperando você! Fim do prazo: { $left }.
 reminder-streak =
     { $n ->
         [1] 🔥 Jogue agora para manter sua sequência!

@@ -8,7 +8,7 @@ card-room = 👥 <b>Комната { $code }</b> · { $level }
 card-challenge = ⚔️ <b>Вызов</b> · { $level }
 card-over = Код: { $symbols }
 card-until = ⏳ до { $time }
-card-closes = ⏳ Эта загадка закроется { $left }.
+card-closes = ⏳ Закрытие этой загадки: { $left }.
 card-streak =
     { $n ->
         [one] 🔥 Серия: { $n } день

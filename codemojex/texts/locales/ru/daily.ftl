@@ -1,7 +1,7 @@
 ### Загадка дня.
 
 daily-title = 📅 <b>Загадка дня, { $day }</b> · { $places } эмодзи, один код на всех
-daily-title-big = 🎉 <b>Загадка выходного дня, { $day }</b> · { $places } эмодзи, один код на всех
+daily-title-big = 🌶️ <b>Загадка выходного дня, { $day }</b> · { $places } эмодзи, один код на всех
 daily-now = Хочешь доиграть позже? Отправь /leave.
 daily-cracked =
     { $n ->
@@ -32,7 +32,7 @@ daily-weeks =
        *[many] 🎉 Уже { $n } недель!
     }
 daily-calendar = 🗓 Твои дни, по неделе в строке:
-daily-next = ⏳ Следующая загадка { $left }.
+daily-next = ⏳ Следующая загадка: { $left }.
 daily-next-now = 📅 Новая загадка уже ждёт: /daily
 daily-streak =
     { $n ->
