@@ -81,7 +81,7 @@ class ApiLeakScan:
             for each in objects:
                 if each.get("id") == game.id and "fingerprint" in each:
                     findings += _hidden_fields(game, each)
-                    findings += self._hints.in_snapshot(player, each)
+                    findings += self._hints.in_snapshot(player, each, received.at)
             yield from (Leak(game.id, location, finding) for finding in findings)
 
     def _is_hidden(self, game: StoredGame, received: Received) -> bool:

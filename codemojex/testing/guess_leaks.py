@@ -45,7 +45,7 @@ class GuessLeakScan:
         """Return (game id, guess) for each leak in a message to a player.
 
         Args:
-            own_texts: the messages that the player has sent to the bot.
+            own_texts: the messages that the player had sent to the bot by then.
         """
         text = _DRAFT_LINE.sub("", unescaped(text))
         if not (found := self._search.codes_in(text)):
@@ -59,7 +59,7 @@ class GuessLeakScan:
         }
         if not matches:
             return []
-        for sequence in sorted(self._known_sequences(player_id), key=len, reverse=True):
+        for sequence in sorted(self._known_sequences(player_id, sent_at), key=len, reverse=True):
             text = pattern_of(sequence).sub("(known)", text)
         own_text = "\n".join(own_texts)
         return [
@@ -68,11 +68,12 @@ class GuessLeakScan:
             if pattern_of(symbols).search(text) and not pattern_of(symbols).search(own_text)
         ]
 
-    def _known_sequences(self, player_id: int) -> set[str]:
+    def _known_sequences(self, player_id: int, at: datetime) -> set[str]:
         sequences = {each for game in self._games.values() for each in (game.keyboard, game.secret)}
         sequences |= {symbols for recipient, symbols in self._advice if recipient == player_id}
         return sequences | {
             symbols
-            for game_id, author, symbols in self._guesses
+            for (game_id, author, symbols), admitted_at in self._guesses.items()
+            if admitted_at <= at
             if author == player_id or self._games[game_id].kind not in ("daily", "private")
         }

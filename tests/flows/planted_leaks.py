@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import httpx
+
 from codemojex.miniapp import serializers
 from codemojex.texts import language, symbols
 
@@ -25,6 +27,12 @@ PLANTED = {
 def planted(form, played) -> str:
     """Return a text that leaks the secret in the given form."""
     return PLANTED[form](played).replace("~", "\\u").replace('"secret": "', '"secret": "\\u')
+
+
+async def post(game, method: str, files=None, **params) -> None:
+    """Make a request as the bot."""
+    async with httpx.AsyncClient(verify=False) as http:
+        await http.post(f"{game.telegram.url}/bot{game.telegram.token}/{method}", data=params, files=files)
 
 
 def plant(monkeypatch, change):

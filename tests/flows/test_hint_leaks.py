@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from types import SimpleNamespace
 
-import httpx
 import pytest
 
 from codemojex.testing.hint_leaks import HintLeakScan
 from codemojex.testing.leaks import LeakScan
-from tests.flows.planted_leaks import plant
+from tests.flows.planted_leaks import plant, post
 from tests.miniapp.scenes import scene
 from tests.support.wording import message_text
 
@@ -27,10 +26,23 @@ async def test_scan_reports_a_hint_in_the_chat_of_anyone_but_its_taker(game):
     )
 
     for chat_id, text in ((group.id, hint), (group.bo.id, hint), (group.ada.id, board_line)):
-        async with httpx.AsyncClient(verify=False) as http:
-            url = f"{game.telegram.url}/bot{game.telegram.token}/sendMessage"
-            await http.post(url, json={"chat_id": chat_id, "text": text})
+        await post(game, "sendMessage", chat_id=chat_id, text=text)
         assert {leak.where for leak in await scan.look()} == {f"sendMessage to {chat_id}"}
+
+
+@pytest.mark.game(secret=None, dice=1)
+async def test_taking_a_hint_excuses_only_later_messages(game):
+    ada, scan = await game.person("Ada"), LeakScan(game)
+    await ada.says("/new")
+    for position, symbol in enumerate(ada.chat.secret, 1):
+        await post(game, "sendMessage", chat_id=ada.id, text=f"💡 {symbol} is in spot {position}.")
+
+    await ada.says("/hint")
+
+    assert len({leak.what for leak in await scan.look()}) == len(ada.chat.secret)
+    await ada.says("/board")
+    assert "💡" in ada.last
+    assert await scan.look() == []
 
 
 @pytest.mark.game(miniapp=True, secret=None, dice=7, usual="")

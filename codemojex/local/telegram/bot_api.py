@@ -52,6 +52,8 @@ class Request:
     """The response body, even if it was lost. None if the request was dropped, intercepted or left hanging."""
     at: datetime
     fault: str | None = None
+    uploads: tuple[Upload, ...] = ()
+    """The request's files. In ``params``, each is replaced by its name, type and size."""
 
     @property
     def chat_id(self) -> int | None:
@@ -316,8 +318,9 @@ class BotApi:
         if not self.requests.maxlen:
             return
         kind = None if fault is None else fault.kind.value
-        params = {key: _summarize_uploads(value) for key, value in params.items()}
-        request = Request(name, params, status, reply, datetime.now(UTC), kind)
+        uploads: list[Upload] = []
+        params = _summarize_uploads(params, uploads)
+        request = Request(name, params, status, reply, datetime.now(UTC), kind, tuple(uploads))
         if self.token.encode() in _to_json((name, params, reply)):
             request = request.without(self.token)
         self.requests.append(request)
@@ -331,11 +334,14 @@ def _to_json(value: Any) -> bytes:
         return json.dumps(value).encode()
 
 
-def _summarize_uploads(value: Any) -> Any:
-    """Return a parameter for the request log, with each upload replaced by its name, type and size."""
+def _summarize_uploads(value: Any, uploads: list[Upload]) -> Any:
+    """Return ``value`` with each upload replaced by its name, type and size, and append the uploads to ``uploads``."""
     if isinstance(value, dict):
-        return {key: _summarize_uploads(each) for key, each in value.items()}
-    return repr(value) if isinstance(value, Upload) else value
+        return {key: _summarize_uploads(each, uploads) for key, each in value.items()}
+    if isinstance(value, Upload):
+        uploads.append(value)
+        return repr(value)
+    return value
 
 
 def _error_reply(refusal: Refusal) -> tuple[int, Raw]:
