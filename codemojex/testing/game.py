@@ -11,10 +11,12 @@ from typing import TypeVar
 from sqlalchemy import Connection
 
 from codemojex.audit import AuditReport, audit
-from codemojex.local.telegram import Event, LocalTelegram, Message
+from codemojex.local.telegram import Event, LocalTelegram, Message, Request
+from codemojex.local.telegram.faults import FaultKind
 from codemojex.monitoring.queries import backlog
 from codemojex.process.wiring import App
 from codemojex.testing import facts, queues
+from codemojex.testing._state import StoredState
 from codemojex.testing.chats import Chat
 from codemojex.testing.clock import MovableClock
 from codemojex.testing.groups import Group
@@ -38,22 +40,22 @@ class Game:
         app: the running application.
         clock: the shared clock.
         log: the bot's and the worker's log.
-        games: all stored games, as read by the most recent call to `rest`.
-        whereabouts: the game that each player is in, as of the same call.
         transcript: all messages and actions so far.
         miniapps: the Mini App's address, and everything that its API has sent.
     """
 
     def __init__(self, telegram: LocalTelegram, app: App, clock: MovableClock, log: Log) -> None:
         self.telegram, self.app, self.clock, self.log = telegram, app, clock, log
-        self.games: list[facts.StoredGame] = []
-        self.whereabouts = Whereabouts(clock, app.settings.daily_tz)
         self.transcript = Transcript()
         self.miniapps = MiniApps(self)
         self._participants: dict[str, Participant] = {}
         self._chats: dict[tuple[int, int], Chat] = {}
         self._unanswered_presses: dict[str, Participant] = {}
         self._press_ids: list[str] = []
+        self._state = StoredState(
+            Whereabouts(clock, app.settings.daily_tz),
+            lambda: [each.id for each in self._participants.values()],
+        )
         self._skip_waiting = False
         self._loop = asyncio.get_running_loop()
         telegram.world.listen(None, self._on_event)
@@ -138,7 +140,8 @@ class Game:
         """Make actions in this block return without waiting for the bot. On exit, wait until the system is idle."""
         self._skip_waiting = True
         try:
-            yield
+            with self._state.following(self.app.store.url):
+                yield
         finally:
             self._skip_waiting = False
         await self.rest()
@@ -173,6 +176,16 @@ class Game:
         await until_none(self._unqueued_work)
 
     # -- stored state  ---------------------------------------------------------------------------
+
+    @property
+    def games(self) -> list[facts.StoredGame]:
+        """All stored games, oldest first, as of the last `rest`. Inside `hurry`, they are read when needed."""
+        return self._state.current().games
+
+    @property
+    def whereabouts(self) -> Whereabouts:
+        """The game that each player is in, as of the same moment as `games`."""
+        return self._state.current().whereabouts
 
     async def played(self) -> list[facts.StoredGame]:
         """Return all games."""
@@ -225,9 +238,9 @@ class Game:
         return list(self._press_ids)
 
     def answers(self) -> list[str]:
-        """Return the ids of the presses that the bot answered, in the order of its answers."""
+        """Return the ids of the presses whose answers Telegram accepted, in the order of those answers."""
         answers = [each for each in self.telegram.requests if each.method == "answerCallbackQuery"]
-        return [str(each.params["callback_query_id"]) for each in answers]
+        return [str(each.params["callback_query_id"]) for each in answers if self._was_accepted(each)]
 
     # -- internals -------------------------------------------------------------------------------
 
@@ -274,15 +287,27 @@ class Game:
     def _collect_answers(self) -> None:
         for request in self.telegram.requests:
             participant = self._unanswered_presses.pop(str(request.params.get("callback_query_id")), None)
-            if participant is not None:
+            if participant is None:
+                continue
+            if self._was_accepted(request):
                 participant.toast = str(request.params.get("text", ""))
                 participant.link = str(request.params.get("url", ""))
+            else:
+                participant.toast = participant.link = ""
+                reason = (request.reply or {}).get("description", "the request was lost")
+                self.transcript.did(participant.chat.title, participant.name, f"sees no answer: {reason}")
+
+    def _was_accepted(self, answer: Request) -> bool:
+        """Return whether Telegram accepted the answer to a press, even if a fault hid that from the bot."""
+        if answer.fault == FaultKind.FAIL_AFTER:
+            press = self.telegram.world.callbacks.get(str(answer.params["callback_query_id"]))
+            return press is not None and press.answered
+        return bool(answer.reply and answer.reply["ok"])
 
     def _check_database(self, tx: Connection) -> str | None:
         if backlog.has_pending_work(tx):
             return "a result or a message is pending"
         if sweep.games_to_settle(tx, self.clock(), self.app.settings.daily_tz):
             return "a game is due to be settled"
-        self.games = facts.all_games(tx)
-        self.whereabouts.update(tx, self.games, [each.id for each in self._participants.values()])
+        self._state.update(tx)
         return None

@@ -16,9 +16,13 @@ class Host(Protocol):
 
     telegram: LocalTelegram
     app: App
-    games: list[StoredGame]
-    whereabouts: Whereabouts
     transcript: Transcript
+
+    @property
+    def games(self) -> list[StoredGame]: ...
+
+    @property
+    def whereabouts(self) -> Whereabouts: ...
 
     async def rest(self) -> None: ...
 

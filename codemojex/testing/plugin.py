@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from codemojex.testing.servers import Databases
     from codemojex.testing.setup import Setup
 
-_GAME_KEY: pytest.StashKey[Game] = pytest.StashKey()
+_GAME_KEY: pytest.StashKey[Game | None] = pytest.StashKey()
 _HAS_FAILED_KEY: pytest.StashKey[bool] = pytest.StashKey()
 _LOG_TAIL_LINES = 30
 _UNFIRED_TITLE = "faults that never fired"
@@ -108,6 +108,12 @@ async def game(
             yield started_game
             if not request.node.stash.get(_HAS_FAILED_KEY, False):
                 await started_game.ends_well()
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Forget the test's previous attempt, because a plugin that reruns tests uses the same item again."""
+    item.stash[_HAS_FAILED_KEY], item.stash[_GAME_KEY] = False, None
 
 
 @pytest.hookimpl(wrapper=True)

@@ -146,6 +146,26 @@ def test_a_logged_error_or_a_poison_update_fails_the_test(tmp_path):
     assert "an update could not be handled" in result.stdout
 
 
+RERUN_PLUGIN = """
+from _pytest.runner import runtestprotocol
+
+def pytest_runtest_protocol(item, nextitem):
+    for _ in range(2):
+        runtestprotocol(item, nextitem=item.parent)
+    return True
+"""
+
+
+@pytest.mark.slow
+def test_a_logged_error_fails_every_attempt_of_a_test_that_is_run_again(tmp_path):
+    (tmp_path / "conftest.py").write_text(RERUN_PLUGIN, "utf-8")  # as pytest-rerunfailures does
+    flow = "import logging\nasync def test_it(game):\n    logging.error('a part failed')"
+
+    result = run(tmp_path, flow)
+
+    assert "2 errors" in result.stdout, result.stdout
+
+
 @pytest.mark.slow
 def test_the_game_marker_rejects_unknown_keywords(tmp_path):
     flow = """
