@@ -21,6 +21,7 @@ class StoredState:
         self._player_ids = player_ids
         self._engine: Engine | None = None
         self._is_fresh = False
+        self._loop = asyncio.get_running_loop()
 
     def update(self, tx: Connection) -> None:
         """Read the games, and follow the players."""
@@ -53,5 +54,5 @@ class StoredState:
                 finally:
                     tx.exec_driver_sql("ROLLBACK")
             self._is_fresh = True
-            asyncio.get_running_loop().call_soon(setattr, self, "_is_fresh", False)
+            self._loop.call_soon_threadsafe(setattr, self, "_is_fresh", False)
         return self
