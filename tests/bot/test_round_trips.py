@@ -1,5 +1,7 @@
 """Every command, button and route costs a crowd no more round trips than a few people, or is listed as slow.
 
+Sharing round trips saves waiting, but not work. The steps in `BATCHED` must therefore share their statements too.
+
 After adding one, add a step to `chat_visit` or `app_visit`, or else an entry to `SLOW`.
 """
 
@@ -10,6 +12,7 @@ import json
 import re
 from datetime import timedelta
 from types import SimpleNamespace
+from typing import NamedTuple
 
 import pytest
 from telegram import ChatMemberMember, User
@@ -49,7 +52,7 @@ SLOW = {
     ),
     "A friends' room is shared by people in different chats.": (
         "/invite", "/invite 0", "/invite new", "/invite out", "/invite start", "/invite {}", "/join", "/leave",
-        "PUT api/room", "DELETE api/room", "POST api/room/games", "POST api/rooms/{code}/members",
+        "/leave room", "PUT api/room", "DELETE api/room", "POST api/room/games", "POST api/rooms/{code}/members",
     ),
     "A guess takes the next number in a shared game, which only the batched routes can give to several.": (
         "/guess", "/guess {}",
@@ -62,6 +65,17 @@ SLOW = {
 # Where a step of `chat_visit` happens. A step without a place happens in each person's private chat.
 ONE_GROUP, OWN_GROUP, COMMENTS = "one group", "own group", "comments"
 WIN = "(everyone cracks their code)"
+APP_GUESS = ("POST api/games/{game}/guesses", {"symbols": list(NEAR)})
+
+# The steps that have a batched form, and the statements that each further person may add to them.
+BATCHED = [
+    *((f"key {key}", 0) for key in ("0", "del", "clear", "last", "submit")),
+    (MISS, 0), ("reply", 0), ((ONE_GROUP, "key 0"), 0), ((ONE_GROUP, "reply"), 0),
+    ("GET api/session", 0), ("GET api/events", 0), ("GET api/games/{game}", 0), (APP_GUESS, 0),
+    ("POST api/games/{game}/review", 0), ("GET api/stats", 0), ("POST api/games/{daily}/share", 0),
+    ("POST api/daily", 19),  # these statements join the group's contest
+    ("GET api/friends", 9),  # these read the player's rank in it
+]  # fmt: skip
 
 
 def chat_visit():
@@ -89,11 +103,10 @@ def app_visit():
     """Return the requests of a first visit from a group's post, with their bodies."""
     return [
         "GET api/session", ("POST api/games", {}), "GET api/events", "GET api/games/{game}",
-        ("POST api/games/{game}/guesses", {"symbols": list(NEAR)}),
-        ("PUT api/games/{game}/notes", {"crossed_out": ["🍎"]}), "PUT api/games/{game}/hints/1",
+        APP_GUESS, ("PUT api/games/{game}/notes", {"crossed_out": ["🍎"]}), "PUT api/games/{game}/hints/1",
         WIN, "POST api/games/{game}/review", "POST api/games/{game}/share", "POST api/challenges/{challenge}",
         "GET api/friend-links/{friend}", "POST api/daily", "PUT api/games/{game}/hints/1",
-        WIN, "GET api/friends", "GET api/stats", "POST api/games/{game}/share",
+        WIN, "GET api/friends", "GET api/stats", "POST api/games/{daily}/share",
         ("PUT api/reminder", {"enabled": True, "time_zone": "Europe/Paris"}),
         "GET api/leaderboard", "GET api/settings", ("PUT api/settings", {"named": True}),
         "PUT api/friend-link", "POST api/friend-link",
@@ -118,8 +131,16 @@ def test_every_entrance_is_counted_or_listed_as_slow():
 
     assert {"/daily post", "/start play", "key hint", "POST api/daily"} <= found
     assert found - covered(found) == slow
+    assert [step for step, _ in BATCHED if step not in [*chat_visit(), *app_visit()]] == []
     for command, *arguments in (name.split() for name in slow if name.startswith("/")):
         assert command_table().find(command[1:]).touches_with(arguments) is Touches.OTHERS
+
+
+class Cost(NamedTuple):
+    """What one step cost a whole crowd."""
+
+    round_trips: int
+    statements: int
 
 
 class Crowd:
@@ -143,7 +164,7 @@ class Crowd:
                 continue
             with round_trips(self.harness.store) as sizes:
                 batch = await take(self, step, games)
-            counts[f"{number} {step}"] = len(sizes)
+            counts[number] = Cost(len(sizes), sum(sizes))
             # The draft is incomplete for ✅, which `test_batched_taps` counts with a whole one.
             expected = "refused" if step == "key submit" else "handled"
             assert set(await self.harness.outcomes(batch)) <= {expected}, step
@@ -207,7 +228,8 @@ class Crowd:
         return []
 
     async def _request(self, id, request, body, game):
-        route, params = Router(ROUTES).resolve(*request.format(game=game and game.id, **self.links).split())
+        request = request.format(game=game and game.id, daily=game and game.id, **self.links)
+        route, params = Router(ROUTES).resolve(*request.split())
         person = Person(id, f"P{id}", language="en")
         launch = Launch(person, f"daily_g_join_{self.links['group']}", True, self.harness.now, digest=str(id))
         http = SimpleNamespace(query={}, headers={"Idempotency-Key": f"key-of-{id}"})
@@ -249,9 +271,16 @@ async def crowds(postgres_url, monkeypatch):
     ("steps", "take"),
     [pytest.param(chat_visit, Crowd.in_chat, id="chat"), pytest.param(app_visit, Crowd.in_app, id="app")],
 )
-async def test_fifty_people_cost_no_more_round_trips_than_five(crowds, steps, take):
+async def test_fifty_people_cost_no_more_round_trips_or_batched_statements_than_five(crowds, steps, take):
     few, many = [await crowd.count(steps(), take) for crowd in crowds]
 
-    print(*(f"{few[step]:4} {many[step]:4}  {step}" for step in many), sep="\n")
-    allowed = {step: min(count + SLACK, BUDGET) for step, count in few.items()}
-    assert {step: (few[step], count) for step, count in many.items() if count > allowed[step]} == {}
+    further_people, too_costly = len(crowds[1].ids) - len(crowds[0].ids), []
+    for number, cost in many.items():
+        step, base = steps()[number], few[number]
+        print(*(f"{count:5}" for count in (*base, *cost)), step)
+        limits = [base.statements + SLACK + count * further_people for each, count in BATCHED if each == step]
+        if cost.round_trips > min(base.round_trips + SLACK, BUDGET) or any(
+            cost.statements > n for n in limits
+        ):
+            too_costly.append((step, base, cost))
+    assert too_costly == []
