@@ -22,6 +22,8 @@ from sqlalchemy import (
     cast,
     column,
     func,
+    select,
+    true,
 )
 from sqlalchemy.dialects import postgresql, sqlite
 from sqlalchemy.dialects.postgresql import ARRAY, JSON, JSONB
@@ -228,3 +230,9 @@ def upsert(dialect: str, table: Table) -> Any:
     The return type is ``Any`` because the two dialects' classes have no common base that declares these methods.
     """
     return sqlite.insert(table) if dialect == "sqlite" else postgresql.insert(table)
+
+
+def upsert_rows(dialect: str, table: Table, row: Mapping[str, ColumnElement[Any]]) -> Any:
+    """Like `upsert`, but insert the rows that ``row`` selects. It maps column names to those of `rows_from_json`."""
+    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
+    return upsert(dialect, table).from_select(list(row), select(*row.values()).where(true()))

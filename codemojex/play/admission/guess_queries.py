@@ -16,7 +16,6 @@ from sqlalchemy import (
     exists,
     func,
     select,
-    true,
     update,
 )
 
@@ -24,7 +23,7 @@ from codemojex.game.admission import EarlierGuess, TokenBucket
 from codemojex.store.engine import TryAgain
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnySelect, UtcDateTime, drafts, games, guesses, players
-from codemojex.store.statements import in_list, rows_from_json, upsert
+from codemojex.store.statements import in_list, rows_from_json, upsert_rows
 
 Rows = Sequence[Mapping[str, object]]
 
@@ -192,7 +191,6 @@ def _update_buckets(dialect: str) -> Executable:
 def _insert_guesses(dialect: str) -> Executable:
     row = rows_from_json(dialect, "admitted", **{name: guesses.c[name].type for name in _INSERT_COLUMNS})
     row["admitted_at"] = bindparam("now", type_=UtcDateTime)
-    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    statement = upsert(dialect, guesses).from_select(list(row), select(*row.values()).where(true()))
+    statement = upsert_rows(dialect, guesses, row)
     insert_new: Executable = statement.on_conflict_do_nothing()
     return insert_new.execution_options(preserve_rowcount=True)

@@ -8,11 +8,11 @@ from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, bindparam, delete, select, true, update
+from sqlalchemy import Connection, bindparam, delete, select, update
 
 from codemojex.store.engine import TryAgain
 from codemojex.store.schema import UtcDateTime, poison, updates
-from codemojex.store.statements import in_list, pair_in_list, rows_from_json, upsert
+from codemojex.store.statements import in_list, pair_in_list, rows_from_json, upsert_rows
 
 _MAX_KIND_LENGTH = 64
 _MAX_RAW_LENGTH = 100_000
@@ -181,8 +181,7 @@ def _insert_updates(dialect: str) -> Any:
     columns = (column for column in updates.c if column is not updates.c.seen_at)
     row = rows_from_json(dialect, "marks", **{column.name: column.type for column in columns})
     row["seen_at"] = bindparam("now", type_=UtcDateTime)
-    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    statement = upsert(dialect, updates).from_select(list(row), select(*row.values()).where(true()))
+    statement = upsert_rows(dialect, updates, row)
     return statement.on_conflict_do_nothing().execution_options(preserve_rowcount=True)
 
 

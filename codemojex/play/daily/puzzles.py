@@ -13,7 +13,7 @@ from functools import cache
 from itertools import groupby
 from typing import Any
 
-from sqlalchemy import Connection, Integer, String, case, func, literal_column, or_, select, true
+from sqlalchemy import Connection, Integer, String, case, func, literal_column, or_, select
 
 from codemojex.game.calendar import day_end, local_date, local_day
 from codemojex.game.streaks import Run
@@ -26,7 +26,7 @@ from codemojex.play.results.standings import PlayerStanding, Standings, standing
 from codemojex.store.locks import lock_players_for_scoring
 from codemojex.store.predicates import unindexed
 from codemojex.store.schema import AnyRow, days, games, guesses, hints, reminders, rooms, tallies
-from codemojex.store.statements import pair_in_list_by_index, rows_from_json, upsert
+from codemojex.store.statements import pair_in_list_by_index, rows_from_json, upsert_rows
 
 
 @dataclass(frozen=True, slots=True)
@@ -275,8 +275,6 @@ _SELECT_DAILY_RESULTS = _daily_results_query()
 @cache
 def _upsert_tallies(dialect: str) -> Any:
     row = rows_from_json(dialect, "tallies", day=String(10), guesses=Integer(), players=Integer())
-    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    source = select(*row.values(), row["players"].label("credited")).where(true())
-    statement = upsert(dialect, tallies).from_select([*row, "credited"], source)
+    statement = upsert_rows(dialect, tallies, row | {"credited": row["players"].label("credited")})
     changes = {name: tallies.c[name] + statement.excluded[name] for name in ("players", "credited")}
     return statement.on_conflict_do_update(index_elements=["day", "guesses"], set_=changes)

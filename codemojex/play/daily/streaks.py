@@ -10,11 +10,11 @@ from enum import StrEnum
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, bindparam, func, select, true
+from sqlalchemy import Connection, bindparam, func, select
 
 from codemojex.game.streaks import Run, extend_run
 from codemojex.store.schema import AnyRow, days, players
-from codemojex.store.statements import in_list, rows_from_json, upsert
+from codemojex.store.statements import in_list, rows_from_json, upsert_rows
 
 CALENDAR_WEEKS = 5
 """The number of weeks in a calendar, including the current one."""
@@ -221,7 +221,6 @@ _SELECT_STREAK_RECORDS = select(
 @cache
 def _upsert_days(dialect: str) -> Any:
     row = rows_from_json(dialect, "days", **{column.name: column.type for column in days.columns})
-    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    statement = upsert(dialect, days).from_select(list(row), select(*row.values()).where(true()))
+    statement = upsert_rows(dialect, days, row)
     streak_columns = {name: statement.excluded[name] for name in ("streak", "freeze")}
     return statement.on_conflict_do_update(index_elements=["player_id", "day"], set_=streak_columns)

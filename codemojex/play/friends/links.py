@@ -12,14 +12,14 @@ from datetime import datetime, timedelta
 from functools import cache
 from typing import Any, NamedTuple
 
-from sqlalchemy import BigInteger, Connection, Text, bindparam, delete, select, true, update
+from sqlalchemy import BigInteger, Connection, Text, bindparam, delete, select, update
 
 from codemojex.game.secret import RandomSource
 from codemojex.play.friends.friendships import Contact, as_contact, undecided_among
 from codemojex.play.rooms.members import CODE_ALPHABET
 from codemojex.store.engine import TryAgain
 from codemojex.store.schema import friend_links, players
-from codemojex.store.statements import in_list, rows_from_json, upsert
+from codemojex.store.statements import in_list, rows_from_json, upsert_rows
 
 LINK_LIFETIME_DAYS = 28
 LINK_LIFETIME = timedelta(days=LINK_LIFETIME_DAYS)
@@ -106,6 +106,5 @@ _SELECT_SENDER = (
 def _insert_links(dialect: str) -> Any:
     row = rows_from_json(dialect, "links", token=Text(), player_id=BigInteger())
     row["created_at"] = bindparam("now", type_=friend_links.c.created_at.type)
-    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    statement = upsert(dialect, friend_links).from_select(list(row), select(*row.values()).where(true()))
+    statement = upsert_rows(dialect, friend_links, row)
     return statement.on_conflict_do_nothing().returning(friend_links.c.token)

@@ -27,7 +27,6 @@ from sqlalchemy import (
     or_,
     select,
     text,
-    true,
     update,
 )
 
@@ -48,7 +47,7 @@ from codemojex.play.outbox.priority import Priority
 from codemojex.store.predicates import any_row
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, RowId, TelegramId, cards, guesses, notices
-from codemojex.store.statements import in_list, pair_in_list_by_index, rows_from_json, upsert
+from codemojex.store.statements import in_list, pair_in_list_by_index, rows_from_json, upsert, upsert_rows
 
 # Notice data that requests sending the card as a new message, which replaces its current message.
 REPOST: CardUpdate = {"anew": True}
@@ -422,8 +421,7 @@ def _upsert_composers(dialect: str) -> Any:
         "game_id": seat["game"],
         "player_id": seat["player"],
     }
-    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    insert = upsert(dialect, cards).from_select(list(row), select(*row.values()).where(true()))
+    insert = upsert_rows(dialect, cards, row)
     return _keep_existing_card(insert).returning(cards.c.id, cards.c.game_id, cards.c.player_id)
 
 

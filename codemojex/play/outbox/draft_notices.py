@@ -8,13 +8,13 @@ from functools import cache
 from operator import itemgetter
 from typing import Any, NamedTuple
 
-from sqlalchemy import Connection, bindparam, case, literal, literal_column, select, true
+from sqlalchemy import Connection, bindparam, case, literal, literal_column
 
 from codemojex.play.outbox import cards, kinds
 from codemojex.play.outbox.outbox import Mint, NoticeRef, dump_data
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.schema import UtcDateTime, notices
-from codemojex.store.statements import rows_from_json, upsert
+from codemojex.store.statements import rows_from_json, upsert_rows
 
 
 class DraftEdit(NamedTuple):
@@ -71,8 +71,7 @@ def _upsert_edits(dialect: str) -> Any:
         "priority": literal(Priority.DRAFT.value),
         "created_at": bindparam("now", type_=UtcDateTime),
     }
-    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    insert = upsert(dialect, notices).from_select(list(row), select(*row.values()).where(true()))
+    insert = upsert_rows(dialect, notices, row)
     is_draft_edit = notices.c.priority == Priority.DRAFT.value
     changes = {
         name: case((is_draft_edit, insert.excluded[name]), else_=notices.c[name])

@@ -25,7 +25,6 @@ from sqlalchemy import (
     func,
     literal_column,
     select,
-    true,
     update,
 )
 
@@ -36,7 +35,7 @@ from codemojex.play.outbox.priority import Priority
 from codemojex.store.locks import lock_guess_ids
 from codemojex.store.predicates import unindexed
 from codemojex.store.schema import AnyRow, JobId, TelegramId, UtcDateTime, broadcasts, guesses, notices
-from codemojex.store.statements import chunks, in_list, rows_from_json, upsert
+from codemojex.store.statements import chunks, in_list, rows_from_json, upsert_rows
 
 # Takes a namespace such as "JOB", and returns an id that sorts after all earlier ids from this process.
 Mint = Callable[[str], str]
@@ -204,9 +203,7 @@ def has_unconfirmed_sends(tx: Connection) -> bool:
 def _insert_notices(dialect: str) -> Any:
     row = rows_from_json(dialect, "notices", **{name: notices.c[name].type for name in _INSERTED_COLUMNS})
     row["created_at"] = bindparam("now", type_=UtcDateTime)
-    # Without a WHERE clause, SQLite would parse ON CONFLICT as part of a join.
-    source = select(*row.values()).where(true())
-    statement = upsert(dialect, notices).from_select(list(row), source)
+    statement = upsert_rows(dialect, notices, row)
     return statement.on_conflict_do_nothing(index_elements=["guess_id"]).returning(notices.c.id)
 
 

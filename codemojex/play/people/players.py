@@ -8,11 +8,11 @@ from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, bindparam, case, null, select, true, update
+from sqlalchemy import Connection, bindparam, case, null, select, update
 
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, UtcDateTime, players
-from codemojex.store.statements import in_list, rows_from_json, upsert
+from codemojex.store.statements import in_list, rows_from_json, upsert_rows
 
 _PROFILE_COLUMNS = ("first_name", "last_name", "username", "language", "seen_at")
 
@@ -160,8 +160,7 @@ def _upsert_players(dialect: str) -> Any:
     names = ("id", "first_name", "last_name", "username", "language")
     row = rows_from_json(dialect, "people", **{name: players.c[name].type for name in names})
     row |= dict.fromkeys(("created_at", "seen_at"), bindparam("now", type_=UtcDateTime))
-    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    statement = upsert(dialect, players).from_select(list(row), select(*row.values()).where(true()))
+    statement = upsert_rows(dialect, players, row)
     changes = {name: statement.excluded[name] for name in _PROFILE_COLUMNS}
     changes["unreachable_at"] = case((~in_list(players.c.id, "reachable"), players.c.unreachable_at))
     statement = statement.on_conflict_do_update(index_elements=["id"], set_=changes)

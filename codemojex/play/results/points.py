@@ -24,14 +24,13 @@ from sqlalchemy import (
     delete,
     or_,
     select,
-    true,
 )
 
 from codemojex.game.calendar import local_day
 from codemojex.play.results.periods import GLOBAL_SCOPE, periods_of, week_of
 from codemojex.play.rooms.games import EndReason
 from codemojex.store.schema import points, totals
-from codemojex.store.statements import in_list, rows_from_json, upsert
+from codemojex.store.statements import in_list, rows_from_json, upsert_rows
 
 
 class Result(NamedTuple):
@@ -154,8 +153,7 @@ def expire(tx: Connection, player_ids: Collection[int], before: datetime) -> Non
 @cache
 def _upsert_sums(dialect: str, table: Table) -> Any:
     row = rows_from_json(dialect, "rows", **{column.name: column.type for column in table.c})
-    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    insert = upsert(dialect, table).from_select(list(row), select(*row.values()).where(true()))
+    insert = upsert_rows(dialect, table, row)
     new_row = insert.excluded
     merged_values = {
         column.name: column + new_row[column.name] for column in table.c if not column.primary_key

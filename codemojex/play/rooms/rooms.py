@@ -9,11 +9,11 @@ from enum import StrEnum
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, bindparam, literal, null, select, true, update
+from sqlalchemy import Connection, bindparam, literal, null, select, update
 
 from codemojex.store.predicates import any_row
 from codemojex.store.schema import AnyRow, chats, players, rooms
-from codemojex.store.statements import in_list, rows_from_json, upsert
+from codemojex.store.statements import in_list, rows_from_json, upsert, upsert_rows
 
 
 class RoomKind(StrEnum):
@@ -201,8 +201,7 @@ def _upsert_private_rooms(dialect: str) -> Any:
         "title": chat["title"],
         "created_at": bindparam("now", type_=rooms.c.created_at.type),
     }
-    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    return _update_title(upsert(dialect, rooms).from_select(list(row), select(*row.values()).where(true())))
+    return _update_title(upsert_rows(dialect, rooms, row))
 
 
 def _update_title(insert: Any) -> Any:
