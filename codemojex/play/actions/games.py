@@ -161,7 +161,7 @@ def show_board(ctx: Context) -> BoardView | None:
     if game is None:
         raise NoGame(daily_paused=ctx.has_unfinished_daily())
     if not game.open:
-        view = boards.board(ctx.tx, game.id, ctx.actor.id, ctx.rules.boards, ctx.now)
+        view = boards.board(ctx.tx, game.id, ctx.actor.id)
         return replace(view, is_lost_duel=room.alone and rivalries.has_lost(ctx.tx, game.id, ctx.actor.id))
     _send_card_again(ctx, room, game)
     return None

@@ -11,7 +11,6 @@ from datetime import datetime
 from codemojex.play.people import pseudonyms
 from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.rooms.games import Limits
-from codemojex.play.views.boards import CachedBoard
 from codemojex.store.clock import machine_time
 
 
@@ -28,7 +27,6 @@ class Rules:
         clock: returns the time, in aware UTC.
         tz: DAILY_TZ, the time zone of the daily and the leaderboards.
         acts_per_second: the rate limit on commands, from which the other limits derive; 0 disables them all.
-        boards: boards of very large games, cached for a few seconds.
         key: the HMAC key for `mark`; must be the same in all processes and across restarts.
         app_url: the Mini App's address, if buttons in chat should open it.
     """
@@ -41,7 +39,6 @@ class Rules:
     clock: Callable[[], datetime] = machine_time
     tz: str = field(kw_only=True)
     acts_per_second: float = 0.0
-    boards: dict[tuple[int, bool], CachedBoard] = field(default_factory=dict, repr=False)
     key: bytes = field(default_factory=lambda: secrets.token_bytes(32), repr=False)
     app_url: str | None = None
 

@@ -6,8 +6,7 @@ An open game shows only what its mode allows, and never its secret.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, replace
-from datetime import datetime, timedelta
+from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from sqlalchemy import Connection, bindparam, func, or_, select
@@ -15,7 +14,7 @@ from sqlalchemy import Connection, bindparam, func, or_, select
 from codemojex.game.modes import Feedback, feedback
 from codemojex.play.aids import hints
 from codemojex.play.people.players import full_name
-from codemojex.play.results.standings import PlayerStanding, Standings, standings, standings_among
+from codemojex.play.results.standings import PlayerStanding, Standings, standings
 from codemojex.play.rooms import games
 from codemojex.play.rooms.games import GameView
 from codemojex.store.records import fetch
@@ -79,30 +78,8 @@ class BoardView:
     is_lost_duel: bool = False
 
 
-# A board with at least `_MIN_PLAYERS_TO_CACHE` players is cached for `_CACHE_TTL`.
-_MIN_PLAYERS_TO_CACHE = 500
-_CACHE_TTL = timedelta(seconds=15)
-
-
-class CachedBoard(NamedTuple):
-    """A cached board, with the time at which it was read and the standings that it shows."""
-
-    at: datetime
-    rows: tuple[BoardRow, ...]
-    table: Standings
-
-
-def board(
-    tx: Connection,
-    game_id: int,
-    viewer_id: int | None = None,
-    cache: dict[tuple[int, bool], CachedBoard] | None = None,
-    now: datetime | None = None,
-) -> BoardView:
+def board(tx: Connection, game_id: int, viewer_id: int | None = None) -> BoardView:
     """Return the board of a game as ``viewer_id`` may see it.
-
-    Args:
-        cache: a cache that lets the viewers of a very large game share one query for a few seconds. It needs ``now``.
 
     Raises:
         LookupError: there is no such game.
@@ -110,27 +87,9 @@ def board(
     view = games.game(tx, game_id)
     if view is None:
         raise LookupError(f"no game has the id {game_id}")
-    cached_board = None if cache is None else cache.get((game_id, view.open))
-    if cached_board is not None and now is not None and abs(now - cached_board.at) < _CACHE_TTL:
-        viewer_standing = None if viewer_id is None else _standing(tx, view, cached_board.table, viewer_id)
-        own_standings = (
-            None if viewer_id is None else standings_among(tx, [game_id], [viewer_id], ()).get(game_id)
-        )
-        if viewer_standing is not None and own_standings is not None:
-            viewer_standing = replace(
-                viewer_standing,
-                guesses=own_standings.players[0].guesses,
-                hints=own_standings.players[0].hints,
-            )
-        return BoardView(view, cached_board.rows, viewer_standing)
     game_standings = standings(tx, [game_id])[game_id]
-    rows = board_rows(view, game_standings)
-    if cache is not None and now is not None and len(rows) >= _MIN_PLAYERS_TO_CACHE:
-        for expired_key in [key for key, entry in cache.items() if abs(now - entry.at) >= _CACHE_TTL]:
-            del cache[expired_key]
-        cache[game_id, view.open] = CachedBoard(now, rows, game_standings)
     viewer_standing = None if viewer_id is None else _standing(tx, view, game_standings, viewer_id)
-    return BoardView(view, rows, viewer_standing)
+    return BoardView(view, board_rows(view, game_standings), viewer_standing)
 
 
 def boards(tx: Connection, views: Collection[GameView]) -> dict[int, BoardView]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-from datetime import timedelta
 
 import pytest
 from sqlalchemy import update
@@ -15,7 +14,7 @@ from codemojex.play.rooms import games
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views import boards
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, CY, FAR, GROUP, MISS, NEAR, NONCE, SECRET, T0, group, open_table
+from tests.play.makers import ADA, BO, CY, FAR, GROUP, MISS, NEAR, NONCE, SECRET, group, open_table
 from tests.support.statements import rows, sent_by
 
 OTHER = "🥝🍑🍋🍉🍈🍐"
@@ -169,24 +168,3 @@ async def test_board_shows_the_players_current_name(store):
     )
     await store.transact(lambda tx: tx.execute(renamed))
     assert (await _board(table)).rows[0].name == "<3</a> &"
-
-
-async def test_large_board_is_cached_but_the_viewers_guess_count_is_current(store, monkeypatch):
-    monkeypatch.setattr(boards, "_MIN_PLAYERS_TO_CACHE", 1)
-    table, cache = await group(store), {}
-    await table.score(*await table.admit((NEAR, ADA)))
-
-    async def read_views(seconds):
-        return await store.read(
-            lambda tx: boards.board(tx, table.game.id, ADA.id, cache, T0 + timedelta(seconds=seconds))
-        )
-
-    first = await read_views(0)
-
-    await table.score(*await table.admit((FAR, ADA), (FAR, BO)))
-
-    soon, later = await read_views(14), await read_views(15)
-    assert soon.rows is first.rows
-    assert soon.mine.guesses == 2
-    assert len(later.rows) == 2
-    assert (await read_views(-3600)).rows is not later.rows  # the clock was set back
