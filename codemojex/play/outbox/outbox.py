@@ -279,42 +279,26 @@ def claim(tx: Connection, snapshots: Iterable[Notice], now: datetime) -> list[No
 
 
 def mark_delivered(
-    tx: Connection,
-    ids: Sequence[str],
-    message_id: int | None,
-    now: datetime,
-    failure: str | None = None,
+    tx: Connection, ids: Sequence[str], message_id: int | None, now: datetime, failure: str | None = None
 ) -> None:
-    """Mark notices and their guesses as delivered.
-
-    Args:
-        ids: the notices that were sent in one message.
-        message_id: the id of that message, or None if Telegram's response was lost.
-        failure: a problem to record even though the notices count as delivered, such as `ANSWER_LOST`.
-    """
-    for chunk in chunks(ids):
-        tx.execute(
-            update(notices)
-            .where(notices.c.id.in_(chunk), notices.c.sent_at.is_(None))
-            .values(sent_at=now, sending_at=None, message_id=message_id, failure=failure, data=_RETAINED_DATA)
-        )
-        tx.execute(_update_guesses_delivered(tx.dialect.name), {"ids": chunk, "now": now})
+    """Call `mark_all_delivered` for the notices that were sent in one message."""
+    mark_all_delivered(tx, dict.fromkeys(ids, message_id), now, failure)
 
 
-def mark_all_delivered(tx: Connection, message_ids: Mapping[str, int | None], now: datetime) -> set[str]:
+def mark_all_delivered(
+    tx: Connection, message_ids: Mapping[str, int | None], now: datetime, failure: str | None = None
+) -> set[str]:
     """Mark notices and their guesses as delivered, and return the ids of the notices that were not marked before.
 
     Args:
         message_ids: the id of each notice's message, or None if Telegram's response does not name it.
+        failure: a problem to record even though the notices count as delivered, such as `ANSWER_LOST`.
     """
     marked_ids: set[str] = set()
     for ids in chunks(sorted(message_ids)):
         rows = [{"notice": id, "message": message_ids[id]} for id in ids]
-        marked_ids.update(
-            tx.execute(_update_notices_delivered(tx.dialect.name), {"deliveries": rows, "now": now})
-            .scalars()
-            .all()
-        )
+        params = {"deliveries": rows, "now": now, "problem": failure}
+        marked_ids.update(tx.scalars(_update_notices_delivered(tx.dialect.name), params).all())
         tx.execute(_update_guesses_delivered(tx.dialect.name), {"ids": ids, "now": now})
     return marked_ids
 
@@ -474,10 +458,11 @@ _MARK_GUESSES_DROPPED = (
 @cache
 def _update_notices_delivered(dialect: str) -> Any:
     row = rows_from_json(dialect, "deliveries", notice=JobId, message=TelegramId())
-    values = {"sent_at": bindparam("now"), "sending_at": None, "message_id": row["message"], "failure": None}
+    values = {"sent_at": bindparam("now"), "sending_at": None, "message_id": row["message"]}
+    # The join uses a range of one id, because an equality would let PostgreSQL read all notices for a merge join.
     return (
         update(notices)
-        .where(notices.c.id == row["notice"], notices.c.sent_at.is_(None))
-        .values(**values, data=_RETAINED_DATA)
+        .where(notices.c.id.between(row["notice"], row["notice"]), notices.c.sent_at.is_(None))
+        .values(**values, failure=bindparam("problem"), data=_RETAINED_DATA)
         .returning(notices.c.id)
     )
