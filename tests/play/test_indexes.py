@@ -181,7 +181,7 @@ async def _people(table):
         daily.shareable_result(tx, ADA.id, day)
         daily.end(tx, ADA.id)
         finish_days(tx, ADA.id, day)
-        streaks.load_streak(tx, ADA.id, day)
+        streaks.load_streaks(tx, [ADA.id], day)
         unsettled.of(tx, ADA.id)
         scorecards.group_scorecard(tx, table.game, ADA.id)
         reminders.choose(tx, ADA.id, None, T0, "UTC")

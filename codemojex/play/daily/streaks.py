@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import date, datetime, timedelta
 from enum import StrEnum
 from functools import cache
-from typing import Any
+from typing import Any, NamedTuple
 
 from sqlalchemy import Connection, bindparam, func, select
 
@@ -108,29 +107,39 @@ def _with_streaks(finishes: Sequence[Finish]) -> list[Finish]:
     return result
 
 
-@dataclass(frozen=True, slots=True)
-class StreakRecord:
-    """A player's latest run of dailies, which may have been broken since, and the length of their longest."""
-
-    run: Run | None = None
-    best: int = 0
-
-    def as_of(self, today: str) -> Streak:
-        """Return the streak as `load_streak` does."""
-        return Streak(0 if self.run is None else self.run.as_of(date.fromisoformat(today)), self.best)
+def latest_runs(tx: Connection, player_ids: Collection[int]) -> dict[int, Run]:
+    """Return each player's latest run, which may have been broken since, in at most one statement."""
+    rows = tx.execute(_SELECT_LATEST_RUNS, {"players": player_ids}) if player_ids else ()
+    return {row.id: as_run(row) for row in rows if row.day is not None}
 
 
-def load_streak(tx: Connection, player_id: int, today: str) -> Streak:
-    """Return a player's streak as of ``today``. It is unbroken as long as finishing today would extend it."""
-    return load_records(tx, [player_id])[player_id].as_of(today)
+def current_length(run: Run | None, today: str) -> int:
+    """Return the length of a player's latest run. It is unbroken as long as finishing ``today`` would extend it."""
+    return 0 if run is None else run.as_of(date.fromisoformat(today))
 
 
-def load_records(tx: Connection, player_ids: Collection[int]) -> defaultdict[int, StreakRecord]:
-    """Return the streak records by player id, in at most one statement."""
-    rows = tx.execute(_SELECT_STREAK_RECORDS, {"players": player_ids}) if player_ids else ()
-    return defaultdict(
-        StreakRecord, {row.id: StreakRecord(as_run(row), row.best) for row in rows if row.day is not None}
-    )
+class DailyProgress(NamedTuple):
+    """A player's current streak, and whether they have finished today's daily."""
+
+    streak: int
+    has_finished_today: bool
+
+
+def load_daily_progress(tx: Connection, player_ids: Collection[int], today: str) -> dict[int, DailyProgress]:
+    """Return the progress by player id, in at most one statement."""
+    return dict.fromkeys(player_ids, DailyProgress(0, False)) | {
+        id: DailyProgress(current_length(run, today), run.day.isoformat() == today)
+        for id, run in latest_runs(tx, player_ids).items()
+    }
+
+
+def load_streaks(tx: Connection, player_ids: Collection[int], today: str) -> dict[int, Streak]:
+    """Return each player's streak, in one statement. Unlike `latest_runs`, this reads all of their days."""
+    return dict.fromkeys(player_ids, Streak(0, 0)) | {
+        row.id: Streak(current_length(as_run(row), today), row.best)
+        for row in tx.execute(_SELECT_STREAKS, {"players": player_ids})
+        if row.day is not None
+    }
 
 
 def calendar(tx: Connection, player_id: int, today: str) -> str:
@@ -208,14 +217,16 @@ _SELECT_FINISHES_SINCE = (
     .order_by(days.c.player_id, days.c.day)
 )
 _IS_OWN_DAY = days.c.player_id == players.c.id
-_SELECT_STREAK_RECORDS = select(
+_SELECT_LATEST_RUNS = select(
     players.c.id,
-    select(func.max(days.c.streak)).where(_IS_OWN_DAY).label("best"),
     *(
         select(days.c[name]).where(_IS_OWN_DAY).order_by(days.c.day.desc()).limit(1).label(name)
         for name in ("day", "streak", "freeze")
     ),
 ).where(in_list(players.c.id, "players"))
+_SELECT_STREAKS = _SELECT_LATEST_RUNS.add_columns(
+    select(func.max(days.c.streak)).where(_IS_OWN_DAY).label("best")
+)
 
 
 @cache

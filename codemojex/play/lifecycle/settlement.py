@@ -20,7 +20,8 @@ from codemojex.game.duels import DuelResult
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.game.par import easier_level, harder_level
-from codemojex.play.lifecycle import closing, daily_ending, duels, ending_notices, progress, schedules
+from codemojex.play.daily import streaks
+from codemojex.play.lifecycle import closing, daily_ending, duels, ending_notices, schedules
 from codemojex.play.lifecycle.scores import (
     result_notices,
     score_remaining,
@@ -294,7 +295,7 @@ def _complete_endings(
     def is_personal_ending(draft: NewNotice) -> bool:
         return draft.kind == kinds.ENDED.name and draft.game_id in games_by_id
 
-    dailies = progress.load_daily_progress(
+    dailies = streaks.load_daily_progress(
         tx, {draft.chat_id for draft in drafts if is_personal_ending(draft)}, today
     )
     duel_losers = duels.losers(duel_notices)

@@ -22,9 +22,9 @@ from codemojex.game.modes import Feedback
 from codemojex.game.pins import Slots, no_pins, with_hints
 from codemojex.play.aids.drafts import complete_draft, load_many_pins
 from codemojex.play.aids.hints import hint_columns, hints_in_row
+from codemojex.play.daily.streaks import load_daily_progress
 from codemojex.play.friends.comparison import FriendToBeat, friends_to_beat
 from codemojex.play.lifecycle import votes
-from codemojex.play.lifecycle.progress import load_daily_progress
 from codemojex.play.lifecycle.votes import Vote
 from codemojex.play.outbox.cards import Card
 from codemojex.play.outbox.once import NO_TIPS_SUBJECT

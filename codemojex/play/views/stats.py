@@ -148,8 +148,8 @@ def basic_stats(tx: Connection, player_ids: Collection[int], today: str) -> dict
 def _settled_results(tx: Connection, player_ids: Collection[int], today: str) -> dict[int, StatsView]:
     season_rows = _rows_by_player(tx, _SELECT_ALL_TIME_SEASONS, player_ids)
     level_rows = _rows_by_player(tx, _SELECT_RESULTS_BY_LEVEL, player_ids)
-    records = streaks.load_records(tx, player_ids)
-    return {id: _as_view(season_rows[id], level_rows[id], records[id].as_of(today)) for id in player_ids}
+    streak_by_id = streaks.load_streaks(tx, player_ids, today)
+    return {id: _as_view(season_rows[id], level_rows[id], streak_by_id[id]) for id in player_ids}
 
 
 def _rows_by_player(

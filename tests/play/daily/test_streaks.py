@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import random
+from contextlib import aclosing
 from datetime import timedelta
 
 import pytest
@@ -15,6 +16,7 @@ from codemojex.play.daily.streaks import Streak
 from codemojex.play.lifecycle.scores import score
 from codemojex.play.people.players import upsert_player
 from codemojex.store import schema
+from codemojex.store.engine import open_store
 from tests.play.makers import ADA, NO_RATE_LIMIT, NONCE, T0, finish_days, mint
 from tests.support.statements import rows
 
@@ -29,7 +31,7 @@ async def ada(store):
 
 
 async def _streak(store, today):
-    return await store.read(lambda tx: streaks.load_streak(tx, ADA.id, today))
+    return await store.read(lambda tx: streaks.load_streaks(tx, [ADA.id], today)[ADA.id])
 
 
 async def _violations(store):
@@ -114,3 +116,24 @@ async def test_late_score_fills_a_missed_day_and_refunds_the_streak_freeze(store
 
     assert (before, await _streak(store, "2026-12-06")) == (Streak(2, 2), Streak(2, 3))
     assert await _violations(store) == {"day_not_closed_in_time"}
+
+
+async def test_the_current_streak_costs_no_more_with_a_long_history(sqlite_url):
+    def steps_for(tx, day_count):
+        tx.execute(schema.days.delete())
+        past_days = [
+            {"day": str(T0.date() - timedelta(days=n)), "streak": day_count - n} for n in range(day_count)
+        ]
+        tx.execute(schema.days.insert().values(player_id=ADA.id, guesses=3, finished_at=T0), past_days)
+        steps, connection = [], tx.connection.driver_connection
+        connection.set_progress_handler(lambda: steps.append(None), 1)
+        progress = streaks.load_daily_progress(tx, [ADA.id], str(T0.date()))
+        connection.set_progress_handler(None, 0)
+        assert progress == {ADA.id: (day_count, True)}
+        return len(steps)
+
+    async with aclosing(open_store(sqlite_url)) as store:
+        await store.transact(lambda tx: upsert_player(tx, ADA, T0))
+        few, many = await store.transact(lambda tx: (steps_for(tx, 3), steps_for(tx, 300)))
+
+    assert 0 < many <= few

@@ -101,7 +101,7 @@ def read_many(session: Session, contexts: Sequence[Context]) -> list[AppSession 
             if day is not None
         },
     )
-    streak_by_id = streaks.load_records(tx, {ctx.actor.id for ctx in registered})
+    runs = streaks.latest_runs(tx, {ctx.actor.id for ctx in registered})
     room_by_id = room_views.snapshots(
         tx, [id for id, each in profile_by_id.items() if each.sender.is_in_room]
     )
@@ -128,7 +128,7 @@ def read_many(session: Session, contexts: Sequence[Context]) -> list[AppSession 
             day=day,
             daily=_daily_state(attempts[actor.id, day], is_routed=profile.sender.daily == day),
             opens_daily=_opens_daily(ctx, game, experience),
-            streak=streak_by_id[actor.id].as_of(day).days,
+            streak=streaks.current_length(runs.get(actor.id), day),
             expired_daily_id=_expired_daily_id(ctx, profile, attempts),
             level=place.options.level,
             mode=place.options.mode,

@@ -11,10 +11,9 @@ from sqlalchemy import Connection, select
 from codemojex.game.calendar import day_end, local_day
 from codemojex.game.duels import DuelResult
 from codemojex.game.par import easier_level, harder_level, par_for
-from codemojex.play.daily import puzzles
+from codemojex.play.daily import puzzles, streaks
 from codemojex.play.daily.puzzles import FinishedDaily
 from codemojex.play.friends import rivalries
-from codemojex.play.lifecycle import progress
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.miniapp.rivals import Opponent
@@ -64,7 +63,7 @@ def read(
             seat, finished_daily, _rating_change(finish_rows.get(seat.key)), now, tz
         )
     ended_seats = [seat for seat in seats if seat.key in endings]
-    dailies = progress.load_daily_progress(tx, {seat.player_id for seat in ended_seats}, local_day(now, tz))
+    dailies = streaks.load_daily_progress(tx, {seat.player_id for seat in ended_seats}, local_day(now, tz))
     return {
         seat.key: _with_progress(
             seat, endings[seat.key], finish_rows.get(seat.key), dailies[seat.player_id].streak
