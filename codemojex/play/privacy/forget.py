@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import html
 import json
-from collections.abc import Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
@@ -203,21 +203,47 @@ class ForgottenPlayer:
     notices: list[NoticeRef] = field(default_factory=list)
 
 
-# The columns in which a pseudonym replaces the player, because the history of a game also belongs to others.
-_PSEUDONYMIZED_COLUMNS: tuple[Column[int | None] | Column[int], ...] = (
-    guesses.c.player_id,
-    games.c.opened_by,
-    games.c.winner_id,
-    hints.c.player_id,
-    coachings.c.player_id,
-    votes.c.player_id,
-    finishes.c.player_id,
-    challenges.c.player_id,  # players who already know this secret must still be refused it
-    drafts.c.player_id,  # the row is kept: its id is part of its guesses' keys, so it must never be reused
-)
-# Deleted explicitly. Rows of `sums`, `points`, `totals`, `rating_changes`, `friend_links` and `friendships` (in both
-# directions) are deleted by cascade with the `players` row.
-_DELETED_TABLES: tuple[Table, ...] = (pins, notes, members, entrants, seasons, requests, days, reminders)
+def _with_pseudonym(column: Column[Any]) -> ColumnElement[Any]:
+    """Return ``column`` with the player's id replaced by the pseudonym."""
+    return case((column == bindparam("player"), bindparam("pseudonym")), else_=column)
+
+
+# A player's rows in a game. These are kept under a pseudonym, with the given changes, because the history of a game
+# also belongs to others.
+_KEPT_GAME_TABLES: Mapping[Table, Mapping[str, Any]] = {
+    guesses: {"chat_id": _with_pseudonym(guesses.c.chat_id)},
+    hints: {},
+    votes: {},
+    finishes: {},
+    # Pending questions to the coach are closed. The record that the player was helped remains.
+    coachings: {
+        "answered_at": func.coalesce(coachings.c.answered_at, coachings.c.asked_at),
+        "edits": None,
+        "review": None,
+    },
+    drafts: {"symbols": ""},  # a draft's id is part of its guesses' keys, so it must never be reused
+}
+_DELETED_GAME_TABLES = (pins, notes)
+# The rows of `sums`, `points`, `totals`, `rating_changes`, `friend_links` and `friendships` (in both directions) are
+# deleted by cascade with the `players` row.
+_OTHER_DELETED_TABLES = (members, entrants, seasons, requests, days, reminders)
+
+
+def _erase_game_rows(
+    tx: Connection, is_erased: Callable[[Table], ColumnElement[bool]], params: Mapping[str, Any]
+) -> None:
+    """Erase the rows that ``is_erased`` matches in each game table. ``params`` has the player and the pseudonym."""
+    for table, values in _KEPT_GAME_TABLES.items():
+        statement = update(table).where(is_erased(table)).values(player_id=bindparam("pseudonym"), **values)
+        tx.execute(statement, params)
+    for table in _DELETED_GAME_TABLES:
+        tx.execute(delete(table).where(is_erased(table)), params)
+
+
+def _create_pseudonym(tx: Connection, now: datetime) -> int:
+    pseudonym_id = pseudonyms.new_pseudonym()
+    tx.execute(players.insert().values(id=pseudonym_id, first_name="", created_at=now, seen_at=now))
+    return pseudonym_id
 
 
 def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint, tz: str) -> ForgottenPlayer:
@@ -235,19 +261,15 @@ def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint,
     refs = _finish_games(tx, player, now, mint, tz)
     refs += contestants.leave(tx, mint, now, player.id, contestants.rooms_listing(tx, player.id))
     _refresh_live_views(tx, player.id)
-    pseudonym_id = pseudonyms.new_pseudonym()
-    tx.execute(players.insert().values(id=pseudonym_id, first_name="", created_at=now, seen_at=now))
+    pseudonym_id = _create_pseudonym(tx, now)
     pseudonyms.link_open_games(tx, player.id, pseudonym_id, mark)
-    for column in _PSEUDONYMIZED_COLUMNS:
+    params = {"player": player.id, "pseudonym": pseudonym_id}
+    _erase_game_rows(tx, lambda table: table.c.player_id == bindparam("player"), params)
+    # A challenge is kept, because the players who already know its secret must still be refused it.
+    for column in (games.c.opened_by, games.c.winner_id, challenges.c.player_id):
         tx.execute(update(column.table).where(column == player.id).values({column.name: pseudonym_id}))
-    for column in (guesses.c.chat_id, rooms.c.chat_id):
-        tx.execute(update(column.table).where(column == player.id).values(chat_id=pseudonym_id))
-    tx.execute(update(rooms).where(rooms.c.chat_id == pseudonym_id).values(title=""))
-    tx.execute(
-        update(coachings).where(coachings.c.player_id == pseudonym_id).values(**_CLOSED_QUESTION_VALUES)
-    )
-    tx.execute(update(drafts).where(drafts.c.player_id == pseudonym_id).values(symbols=""))
-    for table in _DELETED_TABLES:
+    tx.execute(update(rooms).where(rooms.c.chat_id == player.id).values(chat_id=pseudonym_id, title=""))
+    for table in _OTHER_DELETED_TABLES:
         tx.execute(delete(table).where(table.c.player_id == player.id))
     erase_notices(tx, player, pseudonym_id, now)
     tx.execute(delete(cards).where(cards.c.player_id == player.id))
@@ -343,27 +365,19 @@ _CLEANUP_STEPS = (
 
 def _forget_games(tx: Connection, player: Player, game_ids: Sequence[int], now: datetime) -> None:
     """Replace a person with a new pseudonym in these finished games."""
-    pseudonym_id = pseudonyms.new_pseudonym()
-    tx.execute(players.insert().values(id=pseudonym_id, first_name="", created_at=now, seen_at=now))
+    pseudonym_id = _create_pseudonym(tx, now)
     changes.note(tx, *map(changes.game, game_ids))
     pairs = [(game_id, player.id) for game_id in game_ids]
     params = {"games": game_ids, "pairs": pairs, "player": player.id, "pseudonym": pseudonym_id}
-    if tx.dialect.name == "postgresql":
-        tx.execute(_LOCK_GUESSES, params)
-    moved_guess_ids = list(tx.execute(_MOVE_GUESSES, params).scalars())
-    for statement in _GAME_STATEMENTS:
-        tx.execute(statement, params)
+    moved_guess_ids = tx.scalars(_LOCK_GUESSES, params).all()
+    _erase_game_rows(tx, _player_rows, params)
+    tx.execute(_REPLACE_IN_GAMES, params)
     # Pending notices are left to `forget`, which drops them or removes the name.
     tx.execute(_CLEAR_SENT_RESULTS, {"guesses": moved_guess_ids, **params})
     tx.execute(
         update(notices).where(~PENDING, _NOTICES_OF_GAMES, _contains_id_or_name(player)).values(data="{}"),
         params,
     )
-
-
-def _with_pseudonym(column: Column[Any]) -> ColumnElement[Any]:
-    """Return ``column`` with the player's id replaced by the pseudonym."""
-    return case((column == bindparam("player"), bindparam("pseudonym")), else_=column)
 
 
 def _player_rows(table: Table) -> ColumnElement[bool]:
@@ -378,34 +392,13 @@ _NOTICES_OF_GAMES = notices.c.game_id.in_(
     .where(in_list(games.c.id, "games"), rooms.c.kind != RoomKind.DAILY)
 )
 
-# Pending questions to the coach are closed. The record that the player was helped remains.
-_CLOSED_QUESTION_VALUES = {
-    "answered_at": func.coalesce(coachings.c.answered_at, coachings.c.asked_at),
-    "edits": None,
-    "review": None,
-}
 _LOCK_GUESSES = (
     select(guesses.c.id).where(_player_rows(guesses)).order_by(guesses.c.id).with_for_update(key_share=True)
 )
-_MOVE_GUESSES = (
-    update(guesses)
-    .where(_player_rows(guesses))
-    .values(player_id=bindparam("pseudonym"), chat_id=_with_pseudonym(guesses.c.chat_id))
-    .returning(guesses.c.id)
-)
-_GAME_STATEMENTS = (
+_REPLACE_IN_GAMES = (
     update(games)
     .where(in_list(games.c.id, "games"))
-    .values(opened_by=_with_pseudonym(games.c.opened_by), winner_id=_with_pseudonym(games.c.winner_id)),
-    *(
-        update(table).where(_player_rows(table)).values(player_id=bindparam("pseudonym"))
-        for table in (hints, votes, finishes)
-    ),
-    update(coachings)
-    .where(_player_rows(coachings))
-    .values(player_id=bindparam("pseudonym"), **_CLOSED_QUESTION_VALUES),
-    update(drafts).where(_player_rows(drafts)).values(player_id=bindparam("pseudonym"), symbols=""),
-    *(delete(table).where(_player_rows(table)) for table in (pins, notes)),
+    .values(opened_by=_with_pseudonym(games.c.opened_by), winner_id=_with_pseudonym(games.c.winner_id))
 )
 _CLEAR_SENT_RESULTS = (
     update(notices)
