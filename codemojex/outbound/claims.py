@@ -45,7 +45,7 @@ from codemojex.outbound.next_message import (
 from codemojex.outbound.options import NotifierOptions
 from codemojex.play.daily import posts
 from codemojex.play.lifecycle import migration
-from codemojex.play.outbox import addressees, board_messages, cards, outbox
+from codemojex.play.outbox import addressees, board_messages, card_delivery, cards, outbox
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, StoreDown, is_general_outage
@@ -291,14 +291,14 @@ def _record_delivered(
         tx, {id: message_id for message, message_id in deliveries for id in message.ids}, now
     )
     shown_cards = [
-        cards.Delivery(message.card_id, message.chat_id, message_id, message.thread_id)
+        card_delivery.Delivery(message.card_id, message.chat_id, message_id, message.thread_id)
         for message, message_id in sorted(deliveries, key=lambda delivery: delivery[0].chat_id)
         # A card in a private chat has no cooldown, so its edits need not be recorded.
         if message.card_id is not None and (message.chat_id < 0 or message.edits is None)
         # Skip an outcome that was already recorded, because another process may have moved the card since then.
         if not marked_ids.isdisjoint(message.ids)
     ]
-    cards.mark_shown(tx, shown_cards, now)
+    card_delivery.mark_shown(tx, shown_cards, now)
 
 
 def _record_undelivered(
@@ -329,12 +329,12 @@ def _record_undelivered(
         case Vanished():
             _release_claim(tx, message)
             if message.card_id is not None and message.edits is not None:
-                cards.mark_vanished(tx, message.card_id, message.edits)
+                card_delivery.mark_vanished(tx, message.card_id, message.edits)
                 posts.restore_if_requested(tx, message.card_id)
 
 
 def _release_claim(tx: Connection, message: Outgoing) -> None:
     """Undo the claim on a message that was certainly not sent, without counting the attempt."""
     if message.card_id is not None:
-        cards.release(tx, message.ids, message.attempt, message.claimed_at)
+        card_delivery.release(tx, message.ids, message.attempt, message.claimed_at)
     outbox.release(tx, message.ids, message.attempt, message.claimed_at, message.attempt - 1)

@@ -24,9 +24,10 @@ from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.messages import Outgoing, compose
 from codemojex.outbound.pacing import edit_delay_s
 from codemojex.play.friends.news import with_news
-from codemojex.play.outbox import board_messages, cards, kinds, outbox, unreadable
+from codemojex.play.outbox import board_messages, card_delivery, kinds, outbox, unreadable
 from codemojex.play.outbox.addressees import Addressee
-from codemojex.play.outbox.cards import Card, CardKind, PendingNotice
+from codemojex.play.outbox.card_delivery import PendingNotice
+from codemojex.play.outbox.cards import Card, CardKind
 from codemojex.play.outbox.outbox import ANSWER_LOST, Notice
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.views.cards import CardView
@@ -69,7 +70,9 @@ def message_groups(tx: Connection, chat_ids: Collection[int]) -> dict[int, list[
     """Return each chat's non-empty groups, ordered by priority and then by age."""
     groups: dict[int, list[MessageGroup]] = {}
     while unread_ids := sorted(id for id in chat_ids if id not in groups):
-        pending = cards.pending_by_chat(tx, unread_ids, MAX_GROUP_SIZE + _NOTICES_PER_CHAT * len(unread_ids))
+        pending = card_delivery.pending_by_chat(
+            tx, unread_ids, MAX_GROUP_SIZE + _NOTICES_PER_CHAT * len(unread_ids)
+        )
         groups |= {id: _group_by_card(notices) for id, notices in pending.items()}
         if not pending:  # the first chat's backlog alone reached the limit
             groups[unread_ids[0]] = _read_groups(tx, unread_ids[0])
@@ -94,17 +97,19 @@ def _group_by_card(pending: Sequence[PendingNotice]) -> list[MessageGroup]:
 
 def _read_groups(tx: Connection, chat_id: int) -> list[MessageGroup]:
     """Read each group with its own query, for a chat whose backlog did not fit in the batch query."""
-    chat_cards = cards.cards_with_pending_notices(tx, chat_id)
+    chat_cards = card_delivery.cards_with_pending_notices(tx, chat_id)
     groups = [
         MessageGroup(
-            outbox.pending_notices(tx, chat_id, MAX_GROUP_SIZE, cards.shown_by_condition(card)), card
+            outbox.pending_notices(tx, chat_id, MAX_GROUP_SIZE, card_delivery.shown_by_condition(card)), card
         )
         for card in chat_cards
     ]
     return [
         *groups,
         MessageGroup(
-            outbox.pending_notices(tx, chat_id, MAX_GROUP_SIZE, cards.not_shown_by_condition(chat_cards))
+            outbox.pending_notices(
+                tx, chat_id, MAX_GROUP_SIZE, card_delivery.not_shown_by_condition(chat_cards)
+            )
         ),
     ]
 
@@ -298,18 +303,18 @@ class ChatSelection:
                 error=type(error).__name__,
             )
             result_ids, sends = [notice.id for notice in request.results], pending[0].sends
-            cards.release(self.tx, ids, sends + 1, self.now)
+            card_delivery.release(self.tx, ids, sends + 1, self.now)
             unreadable.skip(self.tx, ids, _RELEASE)
             outbox.release(self.tx, result_ids, sends + 1, self.now, sends)
             self._choose_notices(MessageGroup(list(request.results)))
             return
         if message is None:
-            cards.withdraw(self.tx, ids)
+            card_delivery.withdraw(self.tx, ids)
             return
         self.message = message
         if omitted_ids := [notice.id for notice in pending if notice.id not in message.ids]:
             sends = pending[0].sends
-            cards.release(self.tx, omitted_ids, sends + 1, self.now)
+            card_delivery.release(self.tx, omitted_ids, sends + 1, self.now)
             outbox.release(self.tx, omitted_ids, sends + 1, self.now, sends)
 
     def _render(self, card: Card, pending: Sequence[Notice], view: CardView) -> Outgoing | None:
@@ -381,7 +386,7 @@ def render_requested(tx: Connection, selections: Sequence[ChatSelection], now: d
         cards_by_id = {request.card.id: request.card for request in requests}
         # A player's own card has no cooldown. Other cards must be claimed as well, which starts their cooldown.
         cards_with_cooldown = [card for card in cards_by_id.values() if card.kind is not CardKind.COMPOSER]
-        claimed_cards = cards.claim(tx, cards_with_cooldown, now) if cards_with_cooldown else {}
+        claimed_cards = card_delivery.claim(tx, cards_with_cooldown, now) if cards_with_cooldown else {}
         if len(claimed_cards) != len(cards_with_cooldown):
             raise TryAgain("another sender was faster")
         cards_by_id |= claimed_cards

@@ -9,6 +9,7 @@ import structlog
 from sqlalchemy import Connection
 
 from codemojex.outbound.messages import Outgoing, guess_ids_of
+from codemojex.play.outbox import card_delivery
 from codemojex.play.outbox import cards as card_queries
 from codemojex.play.outbox.cards import Card, CardKind
 from codemojex.play.outbox.outbox import Notice
@@ -100,7 +101,7 @@ def is_needed(tx: Connection, card: Card, pending: Sequence[Notice], view: CardV
     It does not if its message was deleted, play has ended, and there are no results to show.
     """
     has_results = any(notice.card_id is None for notice in pending)
-    return card.kind is CardKind.POST or view.playing or has_results or not card_queries.is_gone(tx, card)
+    return card.kind is CardKind.POST or view.playing or has_results or not card_delivery.is_gone(tx, card)
 
 
 def requested_page(pending: Sequence[Notice]) -> int:

@@ -11,7 +11,7 @@ import emq
 from codemojex.game.modes import Mode
 from codemojex.outbound.messages import CatchUp
 from codemojex.outbound.next_message import MAX_GROUP_SIZE
-from codemojex.play.outbox import cards
+from codemojex.play.outbox import card_delivery
 from codemojex.store import schema
 from codemojex.texts.cards import MAX_FEED_LINES
 from codemojex.texts.language import language
@@ -151,7 +151,7 @@ async def test_deleted_board_is_not_sent_again_after_the_game_ends(harness: Harn
     ada = await harness.person()
     group, match = await shown_match(harness, [ada])
     await harness.store.transact(
-        lambda tx: cards.mark_vanished(tx, match.card_id, group.messages[-1].message_id)
+        lambda tx: card_delivery.mark_vanished(tx, match.card_id, group.messages[-1].message_id)
     )
     await match.end()
 

@@ -9,7 +9,7 @@ from codemojex.outbound.messages import NOT_STARTED
 from codemojex.outbound.next_message import MAX_GROUP_SIZE, message_groups
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
-from codemojex.play.outbox import cards, draft_notices
+from codemojex.play.outbox import card_delivery, cards, draft_notices
 from codemojex.play.outbox.draft_notices import DraftEdit
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import write_many
@@ -134,7 +134,7 @@ async def test_a_chats_backlog_does_not_raise_the_cost_of_choosing_messages(
         row_counts.append(len(rows))
         return rows
 
-    monkeypatch.setattr(cards, "fetch", count_rows)
+    monkeypatch.setattr(card_delivery, "fetch", count_rows)
     costs = []
     for added in (200, 1_500):
         await harness.write_texts([(crowded, "hello")] * added)

@@ -360,7 +360,7 @@ def drop_chat(
 def retry(tx: Connection, ids: Sequence[str]) -> None:
     """Make dropped notices and their guesses pending again.
 
-    Use `cards.retry` for card notices. The count of earlier sends is preserved.
+    Use `card_delivery.retry` for card notices. The count of earlier sends is preserved.
     """
     for chunk in chunks(sorted(ids)):
         conditions = _with_lock_order(tx.dialect.name, _HAS_LISTED_ID, notices.c.id, *_LOCK_ORDER), DROPPED

@@ -31,7 +31,7 @@ from codemojex.play.lifecycle.scores import (
     result_notices,
     stored_result,
 )
-from codemojex.play.outbox import addressees, cards, outbox
+from codemojex.play.outbox import addressees, card_delivery, cards, outbox
 from codemojex.play.outbox.outbox import (
     ANSWER_LOST,
     DROPPED,
@@ -288,7 +288,7 @@ def retry(tx: Connection, chat_ids: Collection[int], notice_ids: Collection[str]
     chats = addressees.for_chats(tx, {row.chat_id for row in rows})
     rows_to_retry = [row for row in rows if row.fresh and chats[row.chat_id].reachable]
     outbox.retry(tx, [row.id for row in rows_to_retry if row.card_id is None])
-    cards.retry(tx, [row.id for row in rows_to_retry if row.card_id is not None])
+    card_delivery.retry(tx, [row.id for row in rows_to_retry if row.card_id is not None])
     not_retryable_count = sum(not row.fresh for row in rows)
     return RetryResult(
         len(rows_to_retry), len(rows) - len(rows_to_retry) - not_retryable_count, not_retryable_count

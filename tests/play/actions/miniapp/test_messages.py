@@ -17,7 +17,7 @@ from codemojex.play.actions import hints as chat_hints
 from codemojex.play.actions.guesses import TypedText
 from codemojex.play.actions.miniapp import games, rooms, settings
 from codemojex.play.lifecycle import settlement
-from codemojex.play.outbox import cards
+from codemojex.play.outbox import card_delivery, cards
 from codemojex.play.outbox.outage_notices import notify_outage
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.cards import card_views
@@ -134,7 +134,7 @@ async def test_the_first_chat_guess_shows_a_card_with_the_app_guesses(app):
     await app.run(in_chat(ADA), chat_guesses.submit, TypedText(NEAR, 1))
     await app.work()
 
-    [waiting] = (await app.store.read(lambda tx: cards.pending_by_chat(tx, [ADA.id], 10)))[ADA.id]
+    [waiting] = (await app.store.read(lambda tx: card_delivery.pending_by_chat(tx, [ADA.id], 10)))[ADA.id]
     views = await app.store.read(lambda tx: card_views(tx, [waiting.card]))
     assert waiting.notice.kind == "result"
     assert [line.symbols for line in views[waiting.card.id].guesses] == [FAR, NEAR]
