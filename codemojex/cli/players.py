@@ -145,7 +145,7 @@ def export(
 def forget(name: Name, yes: Yes = False, as_json: Json = False) -> None:
     """Ask the bot to delete a player's data and notify them, as `/privacy forget` does."""
     from codemojex.play.people.players import known_player
-    from codemojex.play.privacy.requests import Request, RequestKind, ask
+    from codemojex.play.privacy.requests import PrivacyRequest, RequestKind, ask
     from codemojex.texts import texts_in
 
     player = player_id(name, whole_name=yes)
@@ -154,7 +154,7 @@ def forget(name: Name, yes: Yes = False, as_json: Json = False) -> None:
         stored_player = known_player(tx, player)
         if stored_player is None:
             return False
-        ask(tx, Request(player, RequestKind.FORGET, texts_in(stored_player.language).forgotten()), now)
+        ask(tx, PrivacyRequest(player, RequestKind.FORGET, texts_in(stored_player.language).forgotten()), now)
         return True
 
     if not yes:

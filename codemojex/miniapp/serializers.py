@@ -19,8 +19,8 @@ from codemojex.play.actions.miniapp.types import (
     Ending,
     GameSnapshot,
     Rival,
+    RivalStanding,
     RoomSnapshot,
-    Standing,
 )
 from codemojex.texts import coach
 from codemojex.texts.deep_links import room_link
@@ -94,7 +94,7 @@ def room(snapshot: RoomSnapshot, language: Language, bot: Bot) -> Json:
     }
 
 
-def rivalry(standing: Standing, language: Language) -> Json:
+def rivalry(standing: RivalStanding, language: Language) -> Json:
     """Return a rivalry as its player sees it."""
     record = standing.rivalry
     return {

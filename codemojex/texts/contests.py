@@ -7,7 +7,7 @@ from datetime import date
 from functools import partial
 from typing import TypeVar
 
-from codemojex.play.daily.contestants import Membership, Standing
+from codemojex.play.daily.contestants import ContestMembership, ContestRank
 from codemojex.play.daily.contests import Entrant
 from codemojex.play.views.posts import Week, WeekRow
 from codemojex.texts import scores
@@ -48,7 +48,7 @@ class ContestTexts(TextsMixin):
         """Say that the reader's membership in the group with this title has lapsed."""
         return self._say("contest-lapsed", group=self._language.title(title))
 
-    def contest_menu(self, groups: Sequence[Membership], *, has_left: bool = False) -> Menu:
+    def contest_menu(self, groups: Sequence[ContestMembership], *, has_left: bool = False) -> Menu:
         """Offer to leave each of the reader's groups. Those that do not fit appear as others are left."""
         text = self._say("contest-menu" if groups else "contest-none")
         buttons = [
@@ -59,7 +59,7 @@ class ContestTexts(TextsMixin):
 
 
 def membership_lines(
-    language: Language, groups: Sequence[Membership], standings: Mapping[int, Standing | None]
+    language: Language, groups: Sequence[ContestMembership], standings: Mapping[int, ContestRank | None]
 ) -> list[Html]:
     """Give the reader's rank in each group, and name the groups that show their result or are new.
 
@@ -68,7 +68,7 @@ def membership_lines(
     """
     title = partial(_short_title, language)
 
-    def naming(key: str, named: Sequence[Membership], **values: object) -> list[Html]:
+    def naming(key: str, named: Sequence[ContestMembership], **values: object) -> list[Html]:
         return [language.say(key, groups=_join(language, named, title), **values)] if named else []
 
     listed, new = (
@@ -89,12 +89,12 @@ def membership_lines(
     ]
 
 
-def _standing_line(language: Language, group: Html, standing: Standing) -> Html:
+def _standing_line(language: Language, group: Html, standing: ContestRank) -> Html:
     rank = language.say("rank", standing.rank, of=standing.finishers)
     return language.say("contest-standing", standing.finishers, group=group, rank=rank)
 
 
-def _short_title(language: Language, group: Membership) -> Html:
+def _short_title(language: Language, group: ContestMembership) -> Html:
     """Shorten a group's title, because a result can name twenty groups and must fit in one message."""
     return language.title("") if looks_blank(group.title) else short_name(group.title, _MAX_NAME_LENGTH)
 

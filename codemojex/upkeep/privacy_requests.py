@@ -25,7 +25,7 @@ from codemojex.play.people import players
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.export import export
 from codemojex.play.privacy.forget import forget, forget_batch
-from codemojex.play.privacy.requests import Request, RequestKind
+from codemojex.play.privacy.requests import PrivacyRequest, RequestKind
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
 from codemojex.upkeep import unregistered
@@ -109,11 +109,11 @@ class PrivacyWorker:
                 break
         return await self._store.read(requests.any_unfinished)
 
-    def _failed_recently(self, request: Request) -> bool:
+    def _failed_recently(self, request: PrivacyRequest) -> bool:
         failed_at = self._failed_at.get((request.player_id, request.kind))
         return failed_at is not None and time.monotonic() - failed_at < _RETRY_FAILED_AFTER_S
 
-    async def _process(self, request: Request) -> None:
+    async def _process(self, request: PrivacyRequest) -> None:
         """Process the next page of a request. A failure is logged and does not delay other requests."""
         step = self._export if request.kind is RequestKind.EXPORT else self._forget
         try:
@@ -129,7 +129,7 @@ class PrivacyWorker:
                 error=type(error).__name__,
             )
 
-    async def _export(self, request: Request) -> None:
+    async def _export(self, request: PrivacyRequest) -> None:
         """Build the next file of an export and write it to the outbox."""
         rows_by_subject: dict[str, list[str]] = {}
         cursor, row_count = request.after, 0
@@ -152,7 +152,7 @@ class PrivacyWorker:
 
         self._announce(await self._store.transact(write_file_notice))
 
-    async def _forget(self, request: Request) -> None:
+    async def _forget(self, request: PrivacyRequest) -> None:
         """Delete the next page of a player's data, or finish the deletion if little remains."""
         now = self._clock()
 

@@ -54,4 +54,4 @@ async def test_the_board_shows_a_ranking_only_if_it_follows_from_revealed_fields
         assert (order[0], shown) == ((BO.id, 1), [mode.spec.reveals] * 2)
     else:
         assert (order, shown) == ([(ADA.id, None), (BO.id, None)], [set()] * 2)
-        assert board.mine == boards.Standing(best=None, rank=None, of=0, guesses=1)
+        assert board.mine == boards.ViewerStanding(best=None, rank=None, of=0, guesses=1)

@@ -11,7 +11,7 @@ from codemojex.game.secret import commitment
 from codemojex.local.telegram.entities import parse_html
 from codemojex.play.rooms.games import EndReason, GameState, GameView
 from codemojex.play.rooms.rooms import RoomKind
-from codemojex.play.views.boards import BoardRow, BoardView, FeedLine, Standing
+from codemojex.play.views.boards import BoardRow, BoardView, FeedLine, ViewerStanding
 from codemojex.play.views.cards import CardView
 
 SECRET = ("🍎", "🍌", "🍇", "🍓", "🍒", "🍍")
@@ -74,7 +74,7 @@ def card(game: GameView, *guesses: FeedLine, player_id: int | None = 5, **change
     return CardView(game, kind, player_id, **fields)
 
 
-def board(game: GameView, *rows: BoardRow, mine: Standing | None = None) -> BoardView:
+def board(game: GameView, *rows: BoardRow, mine: ViewerStanding | None = None) -> BoardView:
     return BoardView(game, rows, mine)
 
 

@@ -10,7 +10,7 @@ import pytest
 from codemojex.game.keyboards import THEMES, Level, keyboard
 from codemojex.game.parsing import parse_guess
 from codemojex.game.refusals import GuessRefused
-from codemojex.play.views.boards import Standing
+from codemojex.play.views.boards import ViewerStanding
 from codemojex.texts import Texts
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.markup import fits_in_message
@@ -32,7 +32,7 @@ def test_verify_adds_the_full_commitment_of_the_open_game() -> None:
 def test_board_with_thousands_of_players_fits_three_messages_and_ends_with_the_viewers_rank() -> None:
     # A daily puzzle in progress.
     crowd = [makers.row(f"Player {n} & Co", n, rank=n) for n in range(1, 5_001)]
-    mine = Standing(480, 4_321, 5_000, 1)
+    mine = ViewerStanding(480, 4_321, 5_000, 1)
 
     messages = TEXTS.board(makers.board(makers.game(), *crowd, mine=mine), makers.NOON)
 

@@ -12,7 +12,7 @@ from codemojex.bot.handlers import command_table
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.views.boards import Standing
+from codemojex.play.views.boards import ViewerStanding
 from codemojex.texts import Texts
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.markup import split_messages
@@ -145,7 +145,7 @@ def test_a_new_game_shows_a_new_player_the_emoji_names_and_nobody_the_fingerprin
 @pytest.mark.parametrize("level", Level)
 def test_no_message_about_an_open_game_contains_its_secret(mode: Mode, level: Level) -> None:
     game = makers.game(mode, level)
-    board = makers.board(game, makers.row("Ada"), mine=Standing(480, 1, 1, 3))
+    board = makers.board(game, makers.row("Ada"), mine=ViewerStanding(480, 1, 1, 3))
 
     cards = [TEXTS.card(makers.card(game, player_id=player), makers.NOON).text for player in (5, None)]
     messages = [*cards, TEXTS.not_a_guess(game), *TEXTS.board(board, makers.NOON), *map(TEXTS.help, HelpTab)]
@@ -194,7 +194,7 @@ def test_board_lists_the_players_and_the_viewers_remaining_guesses() -> None:
         makers.row("\u3164", 5_000_001_234, rank=None, best=None, guesses=1),
     ]
 
-    [text] = TEXTS.board(makers.board(makers.game(), *rows, mine=Standing(420, 2, 2, 4)), makers.NOON)
+    [text] = TEXTS.board(makers.board(makers.game(), *rows, mine=ViewerStanding(420, 2, 2, 4)), makers.NOON)
 
     assert visible_text(text) == (
         "📋 Standings\n"

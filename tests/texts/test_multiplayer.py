@@ -198,10 +198,10 @@ def test_a_daily_card_mentions_leave_only_while_the_player_can_guess() -> None:
 
 
 @pytest.mark.parametrize("code", languages())
-@pytest.mark.parametrize("standing", [contestants.Standing(1, 1), contestants.Standing(2, 3), None])
+@pytest.mark.parametrize("standing", [contestants.ContestRank(1, 1), contestants.ContestRank(2, 3), None])
 @pytest.mark.parametrize("is_new", [True, False])
 def test_a_result_names_the_players_only_group_once(code, standing, is_new) -> None:
-    groups = [contestants.Membership(-1, "Fruit", is_new=is_new)]
+    groups = [contestants.ContestMembership(-1, "Fruit", is_new=is_new)]
 
     lines = membership_lines(language(code), groups, {-1: standing})
 
@@ -216,8 +216,8 @@ def test_a_result_names_the_players_only_group_once(code, standing, is_new) -> N
 )
 def test_a_result_repeats_a_name_only_to_tell_groups_apart(code, new_ids, ranked_ids, counts) -> None:
     titles = {-1: "Fruit", -2: "Nuts", -3: "Work"}
-    groups = [contestants.Membership(id, title, is_new=id in new_ids) for id, title in titles.items()]
-    standings = {id: contestants.Standing(1, 2) if id in ranked_ids else None for id in (-1, -2)}
+    groups = [contestants.ContestMembership(id, title, is_new=id in new_ids) for id, title in titles.items()]
+    standings = {id: contestants.ContestRank(1, 2) if id in ranked_ids else None for id in (-1, -2)}
 
     text = "\n".join(membership_lines(language(code), groups, standings))
 

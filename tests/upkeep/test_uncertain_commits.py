@@ -13,7 +13,7 @@ from codemojex.game.modes import Mode
 from codemojex.play.aids import coaching
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.privacy import requests
-from codemojex.play.privacy.requests import Request, RequestKind
+from codemojex.play.privacy.requests import PrivacyRequest, RequestKind
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store import schema
@@ -81,7 +81,7 @@ async def test_coach_answers_exactly_once_despite_uncertain_commits(
 @pytest.mark.parametrize("script", SCRIPTS)
 async def test_an_export_is_written_once(store, script):
     await open_table(store)
-    await store.transact(lambda tx: requests.ask(tx, Request(ADA.id, RequestKind.EXPORT), T0))
+    await store.transact(lambda tx: requests.ask(tx, PrivacyRequest(ADA.id, RequestKind.EXPORT), T0))
     worker = PrivacyWorker(store, ignore, str, "UTC")
 
     with FaultyCommits(store, script):

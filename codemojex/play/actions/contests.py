@@ -9,8 +9,8 @@ from codemojex.game.calendar import day_end
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.daily import contestants, contests, posts
-from codemojex.play.daily.contestants import Listing, Membership
-from codemojex.play.daily.posts import Request
+from codemojex.play.daily.contestants import ContestMembership, Listing
+from codemojex.play.daily.posts import PostRequest
 from codemojex.play.outbox import cards
 from codemojex.play.rooms import group_links
 from codemojex.play.rooms.rooms import Room
@@ -23,7 +23,7 @@ def post(ctx: Context, *, by_button: bool = False) -> None:
     ctx.register()
     room = ctx.room()
     contests.activate(ctx.tx, room.id, ctx.now, ctx.rules.tz)
-    _publish(ctx, room, Request.FIND if by_button else Request.MOVE)
+    _publish(ctx, room, PostRequest.FIND if by_button else PostRequest.MOVE)
 
 
 @action()
@@ -89,7 +89,7 @@ def leave(ctx: Context, chat_id: int) -> bool:
 
 
 @action(private_only=True)
-def memberships(ctx: Context) -> list[Membership]:
+def memberships(ctx: Context) -> list[ContestMembership]:
     """Return the groups whose contests list the player."""
     return contestants.memberships(ctx.tx, ctx.player_id(), ctx.now)
 
@@ -132,7 +132,7 @@ def _open_posts(ctx: Context, room: Room, day: str | None = None) -> list[int]:
     return contestants.open_post_ids(ctx.tx, [room.id], ctx.now, day)
 
 
-def _publish(ctx: Context, room: Room, request: Request | None = None) -> None:
+def _publish(ctx: Context, room: Room, request: PostRequest | None = None) -> None:
     player, rules = ctx.player(), ctx.rules
     ctx.announce(
         *posts.publish(ctx.tx, room, player, ctx.now, rules.mint, rules.rng, rules.tz, request=request)

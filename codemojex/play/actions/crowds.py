@@ -15,7 +15,7 @@ from codemojex.play.actions.miniapp import dailies, games, reviews, sessions, vi
 from codemojex.play.context import Actor, Context, Session
 
 
-class Request(NamedTuple):
+class CrowdRequest(NamedTuple):
     """An actor's call of an action: when it arrived, and its arguments."""
 
     actor: Actor
@@ -37,7 +37,7 @@ class CrowdAction:
     apply_many: Callable[..., Sequence[Any]]
     argument_count: int = 0
 
-    def __call__(self, session: Session, requests: Sequence[Request]) -> list[Any]:
+    def __call__(self, session: Session, requests: Sequence[CrowdRequest]) -> list[Any]:
         """Check each actor's access, and return the outcome of each request."""
         outcomes: dict[int, Any] = {}
         allowed: dict[int, Context] = {}

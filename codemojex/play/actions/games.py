@@ -22,7 +22,7 @@ from codemojex.play.people.players import Player
 from codemojex.play.rooms import games, members
 from codemojex.play.rooms.game_options import RequestedOptions, options_for, resolve_options
 from codemojex.play.rooms.games import EndReason, GameOptions, GameView
-from codemojex.play.rooms.members import Membership
+from codemojex.play.rooms.members import RoomMembership
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.play.views import boards
 from codemojex.play.views.boards import BoardView
@@ -227,7 +227,7 @@ def _send_cards_to_members(ctx: Context, room: Room, game: GameView, opener: Pla
     return actor_id in daily_player_ids
 
 
-def _room_for_new_game(ctx: Context) -> tuple[Room, Membership | None]:
+def _room_for_new_game(ctx: Context) -> tuple[Room, RoomMembership | None]:
     """Return the room for the actor's new game (never the daily's), and their dormant room membership, if any.
 
     Raises:

@@ -13,7 +13,7 @@ from codemojex.play.context import Context
 from codemojex.play.views.miniapp.snapshots import GameKind
 
 
-class Destination(Enum):
+class ChatScreen(Enum):
     """What the chat shows."""
 
     CURRENT_GAME = auto()
@@ -24,24 +24,24 @@ class Destination(Enum):
 
 
 @action(private_only=True, keeps_cache=True)
-def destination(ctx: Context, game_id: int | None) -> Destination:
+def destination(ctx: Context, game_id: int | None) -> ChatScreen:
     """Return the way to the given game if the player can continue it, or else to what an ordinary launch opens.
 
     The exception is a finished daily: the app shows its result, but Play starts a game.
     """
     session, kind = views.session(ctx), _open_game_kind(ctx, game_id)
     if kind is GameKind.DAILY:
-        return Destination.DAILY
+        return ChatScreen.DAILY
     if kind in (GameKind.SOLO, GameKind.CHALLENGE):
-        return Destination.SOLO
+        return ChatScreen.SOLO
     if kind is GameKind.ROOM and session.room is not None and session.room.game_id == game_id:
-        return Destination.RACE
+        return ChatScreen.RACE
     if session.opens_daily and session.daily is not DailyState.FINISHED:
-        return Destination.DAILY
+        return ChatScreen.DAILY
     if session.game is not None:
-        return Destination.CURRENT_GAME
+        return ChatScreen.CURRENT_GAME
     # In a room, a new game would start the other members' timer too.
-    return Destination.SOLO if session.room is None else Destination.LOBBY
+    return ChatScreen.SOLO if session.room is None else ChatScreen.LOBBY
 
 
 def _open_game_kind(ctx: Context, game_id: int | None) -> GameKind | None:

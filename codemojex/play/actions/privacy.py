@@ -9,11 +9,11 @@ from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.people import players
 from codemojex.play.privacy import requests
-from codemojex.play.privacy.requests import Request, RequestKind
+from codemojex.play.privacy.requests import PrivacyRequest, RequestKind
 
 
 @action(cost=(RateLimitKind.COMMAND, RateLimitKind.EXPORT), private_only=True, open_to_banned=True)
-def request(ctx: Context, kind: RequestKind, confirmation: str = "") -> Request | None:
+def request(ctx: Context, kind: RequestKind, confirmation: str = "") -> PrivacyRequest | None:
     """Store a privacy request. If the same one is already in progress, return that instead.
 
     Args:
@@ -26,7 +26,7 @@ def request(ctx: Context, kind: RequestKind, confirmation: str = "") -> Request 
     # A person who is not registered may still appear in stored updates or messages. Register them, because a deletion
     # request needs a player row.
     player = ctx.register() if kind is RequestKind.FORGET else ctx.player()
-    pending_request = requests.ask(ctx.tx, Request(player.id, kind, confirmation), ctx.now)
+    pending_request = requests.ask(ctx.tx, PrivacyRequest(player.id, kind, confirmation), ctx.now)
     ctx.effects.requests = True
     return pending_request
 

@@ -16,7 +16,7 @@ from codemojex.game.admission import RateLimit
 from codemojex.game.refusals import Banned, GameRefused, GuessRefused
 from codemojex.play.actions.action import Action
 from codemojex.play.actions.batching import NotBatched, SharedTransactions
-from codemojex.play.actions.crowds import CROWD_ACTIONS, Request
+from codemojex.play.actions.crowds import CROWD_ACTIONS, CrowdRequest
 from codemojex.play.actions.miniapp import guesses as app_guesses
 from codemojex.play.actions.miniapp.guesses import AppGuess
 from codemojex.play.actions.touches import Call, Touches, run_together
@@ -70,7 +70,7 @@ class Runner:
         self._guesses = SharedTransactions(
             partial(self._commit, _submit_all), _CROWD_BATCH_SIZE, _BATCH_INTERVAL_S
         )
-        self._crowds: dict[tuple[object, int], SharedTransactions[Request, Any]] = {
+        self._crowds: dict[tuple[object, int], SharedTransactions[CrowdRequest, Any]] = {
             (crowd.action.apply, crowd.argument_count): SharedTransactions(
                 partial(self._read if crowd.action.read_only else self._commit, crowd),
                 _CROWD_BATCH_SIZE,
@@ -103,7 +103,7 @@ class Runner:
         """
         at = self.charge(actor, action.cost)
         if actor.in_app and not kwargs and (crowd := self._crowds.get((action.apply, len(args)))):
-            outcome: R | Refusal | NotBatched = await crowd.run(actor.id, Request(actor, at, args))
+            outcome: R | Refusal | NotBatched = await crowd.run(actor.id, CrowdRequest(actor, at, args))
             if not isinstance(outcome, NotBatched):
                 return _raise_if_refused(outcome)
 

@@ -23,7 +23,7 @@ from codemojex.game.keyboards import Level, restore_keyboard
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import AlreadySolved, DayOver, GuessRefused, OutOfGuesses
 from codemojex.play.admission.guesses import Guesses, Receipt, Source, Submission
-from codemojex.play.admission.routing import Destination, Intent, classify_intent, destinations
+from codemojex.play.admission.routing import GuessDestination, Intent, classify_intent, destinations
 from codemojex.play.admission.senders import SenderState, senders
 from codemojex.play.people.players import Person
 from codemojex.play.rooms.rooms import ChatRef
@@ -112,16 +112,16 @@ class BatchSnapshot:
         try:
             guess = "".join(check_guess(message.symbols, keyboard))
         except GuessRefused as refusal:
-            return refusal if destination is Destination.CHAT else Skipped.NEEDS_HANDLER
+            return refusal if destination is GuessDestination.CHAT else Skipped.NEEDS_HANDLER
         source = Source(chat.id, message.message_id, message.at, update_id=message.update_id)
         return Submission(target.game_id, person.id, guess, source)
 
     def _destination_room(
-        self, destination: Destination, sender: SenderState, chat: AnyRow | None
+        self, destination: GuessDestination, sender: SenderState, chat: AnyRow | None
     ) -> AnyRow | None:
-        if destination is Destination.DAILY and sender.daily is not None:
+        if destination is GuessDestination.DAILY and sender.daily is not None:
             return self.rooms.get(sender.daily)
-        return chat if destination is Destination.CHAT else None
+        return chat if destination is GuessDestination.CHAT else None
 
 
 def submit_plain(

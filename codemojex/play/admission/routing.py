@@ -19,7 +19,7 @@ from codemojex.store.schema import games, guesses, rooms
 from codemojex.store.statements import in_list
 
 
-class Destination(Enum):
+class GuessDestination(Enum):
     """The kinds of room that a guess can be routed to."""
 
     DAILY = auto()
@@ -30,14 +30,14 @@ class Destination(Enum):
     """The room of the chat that the guess was sent in."""
 
 
-def destinations(sender: SenderState, at: datetime, tz: str, *, private: bool) -> list[Destination]:
+def destinations(sender: SenderState, at: datetime, tz: str, *, private: bool) -> list[GuessDestination]:
     """Return the possible destinations of a guess sent at the given time, in order of precedence."""
     candidates = []
     if private and sender.daily is not None and sender.daily == day_in_play(sender.daily, at, tz):
-        candidates.append(Destination.DAILY)
+        candidates.append(GuessDestination.DAILY)
     if private and sender.is_in_room:
-        candidates.append(Destination.FRIENDS)
-    candidates.append(Destination.CHAT)
+        candidates.append(GuessDestination.FRIENDS)
+    candidates.append(GuessDestination.CHAT)
     return candidates
 
 
@@ -56,9 +56,9 @@ def find_room(
     sender = sender or senders(tx, [player_id]).get(player_id, SenderState())
     for destination in destinations(sender, at, tz, private=chat.alone):
         room = None
-        if destination is Destination.DAILY:
+        if destination is GuessDestination.DAILY:
             room = daily.in_progress(tx, player_id, day_in_play(sender.daily, at, tz))
-        elif destination is Destination.FRIENDS:
+        elif destination is GuessDestination.FRIENDS:
             room = members.active_room(tx, player_id, at)
         if room is not None:
             return room

@@ -32,7 +32,7 @@ _MAX_RANKED_CONTESTS = 5
 _MAX_RANKED_MEMBERS = 200
 
 
-class Membership(NamedTuple):
+class ContestMembership(NamedTuple):
     """A group that lists a player, in any of its topics: as a member, for a recent win, or on an open post.
 
     Attributes:
@@ -46,7 +46,7 @@ class Membership(NamedTuple):
     is_new: bool = False
 
 
-class Standing(NamedTuple):
+class ContestRank(NamedTuple):
     """A player's rank among those who have finished a group's daily so far. Tied players share a rank."""
 
     rank: int
@@ -56,8 +56,8 @@ class Standing(NamedTuple):
 class Listing(NamedTuple):
     """What a player's result in a daily says about their groups; see `memberships` and `standings`."""
 
-    groups: Sequence[Membership] = ()
-    standings: Mapping[int, Standing | None] = {}
+    groups: Sequence[ContestMembership] = ()
+    standings: Mapping[int, ContestRank | None] = {}
 
 
 def join(tx: Connection, room_id: int, player_id: int, day: str, now: datetime) -> bool:
@@ -98,18 +98,20 @@ def rooms_listing(tx: Connection, player_id: int, chat_id: int | None = None) ->
     return list(tx.scalars(select(rooms.c.id).where(rooms.c.chat_id == chat_id, rooms.c.id.in_(ids))))
 
 
-def memberships(tx: Connection, player_id: int, now: datetime, day: str | None = None) -> list[Membership]:
+def memberships(
+    tx: Connection, player_id: int, now: datetime, day: str | None = None
+) -> list[ContestMembership]:
     """Return the groups that list a player, by title, except those that have removed the bot.
 
     Args:
-        day: the day of the result that `Membership.is_new` refers to.
+        day: the day of the result that `ContestMembership.is_new` refers to.
     """
     room_ids = rooms_listing(tx, player_id)
     rows = (
         tx.execute(_SELECT_GROUPS, {"player": player_id, "rooms": room_ids, "day": day}) if room_ids else ()
     )
     return [
-        Membership(
+        ContestMembership(
             row.id, row.title, now > (row.seen_at or now) + LIFETIME - _LAPSE_WARNING, bool(row.is_new)
         )
         for row in rows
@@ -122,7 +124,7 @@ def listing(tx: Connection, player_id: int, day: str, until: datetime, now: date
     return Listing(groups, standings(tx, player_id, day, until) if groups else {})
 
 
-def standings(tx: Connection, player_id: int, day: str, until: datetime) -> dict[int, Standing | None]:
+def standings(tx: Connection, player_id: int, day: str, until: datetime) -> dict[int, ContestRank | None]:
     """Return a player's standing by the id of each group whose post of ``day`` lists them, or will before ``until``.
 
     It is None if the player did not crack the code, or if the contest is too large. In a forum, it is the standing in
@@ -130,7 +132,7 @@ def standings(tx: Connection, player_id: int, day: str, until: datetime) -> dict
     """
     params = {"player": player_id, "rooms": rooms_listing(tx, player_id), "day": day, "until": until}
     game_id = tx.scalar(_SELECT_RECENT_DAILIES, {"days": [day]})
-    result: dict[int, Standing | None] = {}
+    result: dict[int, ContestRank | None] = {}
     for room in tx.execute(_SELECT_ROOMS_SHOWING, params | {"game": game_id}).all():
         if room.chat_id not in result:
             is_ranked = not room.is_large and len(result) < _MAX_RANKED_CONTESTS
@@ -138,12 +140,12 @@ def standings(tx: Connection, player_id: int, day: str, until: datetime) -> dict
     return result
 
 
-def _standing(tx: Connection, player_id: int, room_id: int, game_id: int, day: str) -> Standing | None:
+def _standing(tx: Connection, player_id: int, room_id: int, game_id: int, day: str) -> ContestRank | None:
     finishers = [each for each in entrants_of(tx, room_id, game_id, day) if each.guesses is not None]
     costs = {each.player_id: each.result.cost for each in finishers if each.guesses}
     if player_id not in costs:
         return None
-    return Standing(1 + sum(cost < costs[player_id] for cost in costs.values()), len(finishers))
+    return ContestRank(1 + sum(cost < costs[player_id] for cost in costs.values()), len(finishers))
 
 
 def any_finished_since(tx: Connection, room_id: int, day: str) -> bool:

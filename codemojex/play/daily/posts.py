@@ -40,7 +40,7 @@ FRESH_PERIOD = timedelta(minutes=5)
 _RESTORE: CardUpdate = {"if_deleted": True}
 
 
-class Request(Enum):
+class PostRequest(Enum):
     """What a member's request does to a post that the group already has."""
 
     MOVE = auto()
@@ -65,7 +65,7 @@ def publish(
     rng: RandomSource,
     tz: str,
     *,
-    request: Request | None = None,
+    request: PostRequest | None = None,
     notifies: bool = False,
 ) -> list[NoticeRef]:
     """Post today's daily in a group or topic, unless it is already posted there.
@@ -87,7 +87,7 @@ def publish(
         contests.count_closed_days(tx, room.id, now, tz)
     if notifies:
         return [] if post.topic == cards.DELETED_POST else cards.repost_in_bulk(tx, mint, now, post)
-    if request is Request.MOVE or (request is Request.FIND and _is_out_of_sight(tx, post, now)):
+    if request is PostRequest.MOVE or (request is PostRequest.FIND and _is_out_of_sight(tx, post, now)):
         notice = cards.repost(tx, mint, now, post.id)
     else:
         notice = cards.refresh(tx, mint, now, post.id) if request or post.message_id is None else None

@@ -14,7 +14,7 @@ from sqlalchemy import Connection
 
 from codemojex.game.calendar import day_before
 from codemojex.game.friends import Progress
-from codemojex.play.daily.contestants import Membership, Standing, listing
+from codemojex.play.daily.contestants import ContestMembership, ContestRank, listing
 from codemojex.play.friends import comparison, friendships, links
 from codemojex.play.friends.comparison import FriendResult
 from codemojex.play.friends.friendships import Contact
@@ -44,8 +44,8 @@ class News:
     requests: Sequence[Contact] = ()
     invitation: Invitation | None = None
     joined_ids: Collection[int] = ()
-    groups: Sequence[Membership] = ()
-    standings: Mapping[int, Standing | None] = field(default_factory=dict)
+    groups: Sequence[ContestMembership] = ()
+    standings: Mapping[int, ContestRank | None] = field(default_factory=dict)
 
     @property
     def newsmakers(self) -> list[FriendResult]:

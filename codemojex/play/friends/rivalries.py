@@ -53,7 +53,7 @@ class Rivalry:
 
 
 @dataclass(frozen=True, slots=True)
-class Standing:
+class RivalStanding:
     """A rivalry with the results of its latest duel and its pending rematches.
 
     Attributes:
@@ -113,7 +113,7 @@ def players_with_duels(tx: Connection, player_ids: Collection[int]) -> set[int]:
     return set(tx.scalars(_duellists_query(), {"players": player_ids})) if player_ids else set()
 
 
-def standings(tx: Connection, player_id: int, limit: int) -> list[Standing]:
+def standings(tx: Connection, player_id: int, limit: int) -> list[RivalStanding]:
     """Return up to ``limit`` of a player's rivalries with their details, in at most three statements.
 
     Rivals who have sent a pending rematch come first, followed by the most recently played.
@@ -131,7 +131,7 @@ def standings(tx: Connection, player_id: int, limit: int) -> list[Standing]:
             rivalry = Rivalry(rival_id, name, score[player_id, rival_id], last_duel_id)
             is_challenger = duel.opened_by == rival_id
             results.append(
-                Standing(rivalry, *_as_duel_results(duel), is_challenger, bool(received), bool(sent))
+                RivalStanding(rivalry, *_as_duel_results(duel), is_challenger, bool(received), bool(sent))
             )
     return results
 

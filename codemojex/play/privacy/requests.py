@@ -26,7 +26,7 @@ class RequestKind(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Request:
+class PrivacyRequest:
     """A privacy request and its progress.
 
     Attributes:
@@ -44,7 +44,7 @@ class Request:
     after: str | None = None
 
 
-def ask(tx: Connection, request: Request, now: datetime) -> Request | None:
+def ask(tx: Connection, request: PrivacyRequest, now: datetime) -> PrivacyRequest | None:
     """Store a request and return None. If one of the same kind is in progress, return that instead."""
     existing_request = _find(tx, request.player_id, request.kind)
     if existing_request is None:
@@ -58,7 +58,7 @@ def ask(tx: Connection, request: Request, now: datetime) -> Request | None:
     return existing_request
 
 
-def pending_requests(tx: Connection, limit: int) -> list[Request]:
+def pending_requests(tx: Connection, limit: int) -> list[PrivacyRequest]:
     """Return the requests that can proceed, oldest first. Those with an unsent export file are skipped."""
     unsent_file = select(notices.c.id).where(
         notices.c.chat_id == requests.c.player_id, PENDING, notices.c.kind == kinds.DOCUMENT.name
@@ -75,7 +75,9 @@ def any_unfinished(tx: Connection) -> bool:
     return bool(tx.execute(_ANY_REQUEST).scalar_one())
 
 
-def advance(tx: Connection, request: Request, rows: int, after: str | None = None, files: int = 0) -> bool:
+def advance(
+    tx: Connection, request: PrivacyRequest, rows: int, after: str | None = None, files: int = 0
+) -> bool:
     """Save a request's progress. Return False, and save nothing, if another process has advanced it meanwhile."""
     values = {"rows": request.rows + rows, "after": after, "files": request.files + files}
     is_unchanged = requests.c.rows == request.rows, requests.c.files == request.files
@@ -89,7 +91,7 @@ def advance(tx: Connection, request: Request, rows: int, after: str | None = Non
 
 def send_export_file(
     tx: Connection,
-    request: Request,
+    request: PrivacyRequest,
     packed: str,
     rows: int,
     after: str | None,
@@ -116,18 +118,18 @@ def send_export_file(
     return outbox.write_many(tx, mint, now, [kinds.DOCUMENT.to(request.player_id, data)])
 
 
-_COLUMNS = tuple(requests.c[name] for name in Request.__dataclass_fields__)
+_COLUMNS = tuple(requests.c[name] for name in PrivacyRequest.__dataclass_fields__)
 
 
-def _request_conditions(request: Request) -> tuple[ColumnElement[bool], ...]:
+def _request_conditions(request: PrivacyRequest) -> tuple[ColumnElement[bool], ...]:
     return requests.c.player_id == request.player_id, requests.c.kind == request.kind
 
 
-def _find(tx: Connection, player_id: int, kind: RequestKind) -> Request | None:
+def _find(tx: Connection, player_id: int, kind: RequestKind) -> PrivacyRequest | None:
     query = select(*_COLUMNS).where(requests.c.player_id == player_id, requests.c.kind == kind)
     row = tx.execute(query).one_or_none()
     return None if row is None else _as_request(row)
 
 
-def _as_request(row: AnyRow) -> Request:
-    return Request(**{**row._mapping, "kind": RequestKind(row.kind)})
+def _as_request(row: AnyRow) -> PrivacyRequest:
+    return PrivacyRequest(**{**row._mapping, "kind": RequestKind(row.kind)})

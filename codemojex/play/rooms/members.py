@@ -43,7 +43,7 @@ class Member:
 
 
 @dataclass(frozen=True, slots=True)
-class Membership:
+class RoomMembership:
     """A player's membership of a friends' room.
 
     Attributes:
@@ -195,13 +195,13 @@ def joined_room_ids(tx: Connection, player_ids: Collection[int]) -> dict[int, in
     return {row.player_id: row.room_id for row in rows}
 
 
-def membership(tx: Connection, player_id: int) -> Membership | None:
+def membership(tx: Connection, player_id: int) -> RoomMembership | None:
     """Return the friends' room that a player is in, with the facts that decide whether it is dormant."""
     row = tx.execute(_SELECT_MEMBERSHIP, {"player": player_id}).one_or_none()
     if row is None:
         return None
     used_at = max(at for at in (row.joined_at, row.active_at, row.played_at) if at is not None)
-    return Membership(as_room(row), row.playing, used_at, paused=row.active_at == _PAUSED)
+    return RoomMembership(as_room(row), row.playing, used_at, paused=row.active_at == _PAUSED)
 
 
 def active_room(tx: Connection, player_id: int, now: datetime) -> Room | None:

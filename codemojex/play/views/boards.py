@@ -45,7 +45,7 @@ class BoardRow(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Standing:
+class ViewerStanding:
     """One player's standing, as they may see it.
 
     Attributes:
@@ -74,7 +74,7 @@ class BoardView:
 
     game: GameView
     rows: tuple[BoardRow, ...]
-    mine: Standing | None = None
+    mine: ViewerStanding | None = None
     is_lost_duel: bool = False
 
 
@@ -132,15 +132,17 @@ def _board_row(standing: PlayerStanding, view: GameView) -> BoardRow:
     )
 
 
-def _standing(tx: Connection, view: GameView, game_standings: Standings, player_id: int) -> Standing:
+def _standing(tx: Connection, view: GameView, game_standings: Standings, player_id: int) -> ViewerStanding:
     standing, ranked_count = (
         game_standings.of(player_id),
         0 if _is_ranking_hidden(view) else game_standings.ranked_count,
     )
     if standing is None:
-        return Standing(None, None, ranked_count, hints=len(hints.revealed_symbols(tx, view.id, player_id)))
+        return ViewerStanding(
+            None, None, ranked_count, hints=len(hints.revealed_symbols(tx, view.id, player_id))
+        )
     row = _board_row(standing, view)
-    return Standing(row.best, row.rank, ranked_count, standing.guesses, standing.hints)
+    return ViewerStanding(row.best, row.rank, ranked_count, standing.guesses, standing.hints)
 
 
 class FeedLine(NamedTuple):

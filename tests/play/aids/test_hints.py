@@ -283,7 +283,7 @@ async def test_each_hint_costs_sixty_points_in_the_ranking(store):
     assert [(row.name, row.rank, row.best, row.hints) for row in board.rows] == [
         ("Bo", 1, 480, 0), ("Ada Lovelace", 2, 560, 2), ("Cy", 3, 240, 0),
     ]  # fmt: skip
-    assert board.mine == boards.Standing(best=560, rank=2, of=3, guesses=1, hints=2)
+    assert board.mine == boards.ViewerStanding(best=560, rank=2, of=3, guesses=1, hints=2)
 
 
 @pytest.mark.parametrize("first", [ADA, BO])
@@ -317,8 +317,8 @@ async def test_player_with_no_points_after_hint_costs_has_no_rank(store):
 
 async def test_standing_shows_hints_taken_before_the_first_guess(table):
     await _ask(table)
-    assert (await _board(table, ADA.id)).mine == boards.Standing(None, None, 0, 0, hints=1)
-    assert (await _board(table, BO.id)).mine == boards.Standing(None, None, 0, 0, hints=0)
+    assert (await _board(table, ADA.id)).mine == boards.ViewerStanding(None, None, 0, 0, hints=1)
+    assert (await _board(table, BO.id)).mine == boards.ViewerStanding(None, None, 0, 0, hints=0)
 
 
 async def test_crack_wins_regardless_of_hints(store):

@@ -20,7 +20,7 @@ from codemojex.play.people.players import Person
 from codemojex.play.people.pseudonyms import is_pseudonym, mark_of, new_pseudonym
 from codemojex.play.privacy import forget as forget_
 from codemojex.play.privacy import requests
-from codemojex.play.privacy.requests import Request, RequestKind
+from codemojex.play.privacy.requests import PrivacyRequest, RequestKind
 from codemojex.play.rooms import members, rooms
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
@@ -255,7 +255,7 @@ async def _request(store, kind, person=ZED):
 
     def ask(tx):
         player = players.upsert_player(tx, person, LATER)
-        requests.ask(tx, Request(player.id, kind, "You are forgotten."), LATER)
+        requests.ask(tx, PrivacyRequest(player.id, kind, "You are forgotten."), LATER)
 
     await store.transact(ask)
     return PrivacyWorker(store, lambda _: None, lambda id: mark_of(id, b"key"), "UTC", lambda: LATER)

@@ -45,23 +45,23 @@ async def test_rank_is_by_best_guess_and_the_earlier_guess_breaks_ties(store):
         (1, "Bo", 560, 1), (2, "Ada Lovelace", 560, 2), (None, "Cy", 0, 1),
     ]  # fmt: skip
     assert board.game == table.game
-    assert board.mine == boards.Standing(best=560, rank=2, of=2, guesses=2)
+    assert board.mine == boards.ViewerStanding(best=560, rank=2, of=2, guesses=2)
 
 
 async def test_player_without_points_has_no_rank(store):
     table = await _played(store)
-    assert await _standing(table, CY) == boards.Standing(best=0, rank=None, of=2, guesses=1)
+    assert await _standing(table, CY) == boards.ViewerStanding(best=0, rank=None, of=2, guesses=1)
 
 
 async def test_player_without_guesses_has_an_empty_standing(table):
-    assert await _standing(table, BO) == boards.Standing(best=None, rank=None, of=0, guesses=0)
+    assert await _standing(table, BO) == boards.ViewerStanding(best=None, rank=None, of=0, guesses=0)
     assert (await _board(table)).rows == ()
     assert (await _board(table)).mine is None
 
 
 async def test_unscored_guess_counts_only_in_the_number_of_guesses(table):
     await table.guess(NEAR)
-    assert await _standing(table, ADA) == boards.Standing(best=None, rank=None, of=0, guesses=1)
+    assert await _standing(table, ADA) == boards.ViewerStanding(best=None, rank=None, of=0, guesses=1)
 
 
 async def test_late_guesses_never_count(store):
@@ -82,7 +82,7 @@ async def test_open_blind_game_shows_guess_counts_but_no_ranking(store):
     board = await _board(table, BO.id)
     assert [(row.player_id, row.guesses) for row in board.rows] == [(ADA.id, 2), (BO.id, 1), (CY.id, 1)]
     assert {(row.rank, row.best, row.exact, row.misplaced) for row in board.rows} == {(None,) * 4}
-    assert board.mine == boards.Standing(best=None, rank=None, of=0, guesses=1)
+    assert board.mine == boards.ViewerStanding(best=None, rank=None, of=0, guesses=1)
 
 
 async def test_an_open_pegs_game_shows_pegs_and_no_totals(store):

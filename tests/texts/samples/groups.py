@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from codemojex.play.daily.contestants import Membership, Standing
+from codemojex.play.daily.contestants import ContestMembership, ContestRank
 from codemojex.play.daily.contests import Entrant
 from codemojex.play.friends.news import News
 from codemojex.play.views.leaderboards import LeaderBoard, Period
@@ -28,8 +28,8 @@ def _contest(texts: Texts, name: str, size: int) -> list[Html]:
     yesterday, game = DayResult("🍎" * 5, size, size), makers.game()
     rows = [WeekRow(n, name, 6) for n in range(size)]
     weeks = [Week(rows, champions, size) for champions in ((), rows)]
-    groups = [Membership(-n, name, lapses_soon=True, is_new=True) for n in range(size)]
-    standings = {-n: Standing(n + 1, n + 1) if n < 5 else None for n in range(size)}
+    groups = [ContestMembership(-n, name, lapses_soon=True, is_new=True) for n in range(size)]
+    standings = {-n: ContestRank(n + 1, n + 1) if n < 5 else None for n in range(size)}
     posts = [
         PostView(each, "2026-11-29", tied, yesterday, week, bool(size), not size, tied, range(size))
         for each in (game, makers.game(closed=True))

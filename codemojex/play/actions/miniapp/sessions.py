@@ -22,7 +22,7 @@ from codemojex.play.admission import routing
 from codemojex.play.context import Context, Session
 from codemojex.play.daily import streaks
 from codemojex.play.friends import rivalries
-from codemojex.play.friends.rivalries import Standing
+from codemojex.play.friends.rivalries import RivalStanding
 from codemojex.play.people.languages import language_for
 from codemojex.play.rooms import games, rooms
 from codemojex.play.rooms.game_options import options_for
@@ -76,7 +76,7 @@ class AppSession:
     level: Level
     mode: Mode
     theme: str
-    rivals: Sequence[Standing]
+    rivals: Sequence[RivalStanding]
     is_reachable_again: bool
 
 
@@ -175,7 +175,7 @@ def _private_place(ctx: Context, profile: Profile, attempts: _Attempts) -> _Plac
 def _routed_game_id(ctx: Context, private_room: Room, profile: Profile, attempts: _Attempts) -> int | None:
     """Return the open game that a guess in the actor's private chat would go to."""
     sender, tz = profile.sender, ctx.rules.tz
-    if routing.Destination.DAILY in routing.destinations(sender, ctx.at, tz, private=True):
+    if routing.GuessDestination.DAILY in routing.destinations(sender, ctx.at, tz, private=True):
         attempt = attempts[ctx.actor.id, day_in_play(sender.daily, ctx.at, tz)]
         if attempt.is_open and not attempt.has_finished:
             return attempt.game_id

@@ -4,7 +4,7 @@ from codemojex.game.notes import Notes
 from codemojex.play.actions.miniapp.games import Entered
 from codemojex.play.daily.reminders import Reminder
 from codemojex.play.daily.streaks import Mark
-from codemojex.play.friends.rivalries import Standing
+from codemojex.play.friends.rivalries import RivalStanding
 from codemojex.play.views.leaderboards import Leader, LeaderBoard
 from codemojex.play.views.miniapp.snapshots import (
     DailyResult,
@@ -31,7 +31,7 @@ __all__ = [
     "PointsRow",
     "Reminder",
     "Rival",
+    "RivalStanding",
     "RoomSnapshot",
-    "Standing",
     "Version",
 ]
