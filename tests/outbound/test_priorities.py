@@ -127,7 +127,7 @@ async def test_a_chats_backlog_does_not_raise_the_cost_of_choosing_messages(
 ) -> None:
     crowded, others = -100, list(range(1, 21))
     await harness.write_texts([(chat_id, "hello") for chat_id in others])
-    fetch, row_counts = cards.fetch, []
+    fetch, row_counts = card_delivery.fetch, []
 
     def count_rows(*arguments):
         rows = fetch(*arguments)
