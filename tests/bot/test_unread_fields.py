@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from telegram import Bot
 
+from codemojex.bot import router
 from codemojex.bot.polling import ALLOWED_UPDATES
 from codemojex.bot.raw_updates import kind_of
 from codemojex.local.telegram import LocalTelegram
@@ -66,10 +67,13 @@ async def outcome_of(harness: IntakeHarness, updates: list[Any]) -> dict[str, An
     }
 
 
-async def test_unused_and_unknown_fields_never_change_what_an_update_does(store):
+async def test_unused_and_unknown_fields_never_change_what_an_update_does(store, monkeypatch):
     harness = IntakeHarness(store, app_url="https://app.example/")
     updates, empty_tables = every_update(harness), await dump_tables(store)
-    expected = await outcome_of(harness, updates)
+    # The library gets these updates whole, so the test also fails if a handler reads a field that is not listed.
+    with monkeypatch.context() as patch:
+        patch.setattr(router, "trim_update", lambda raw: raw)
+        expected = await outcome_of(harness, updates)
     assert {kind_of(raw) for raw in updates} == set(ALLOWED_UPDATES)
     assert set(expected["updates"]) == {"handled", "refused", "ignored"}
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+from datetime import timedelta
 
 import pytest
 
@@ -111,7 +112,7 @@ async def test_a_reaction_to_a_message_from_before_the_game_is_not_answered(game
     await game.pass_time(seconds=2)
     await group.bo.says("/new")
     await react_to_last_message(game, group.cy, group.bo)
-    await group.bo.guesses(group.secret)
+    await group.bo.guesses(group.secret, at=game.clock() + timedelta(seconds=5))  # Telegram's clock is ahead
     await group.ada.says("/new")
     await react_to_last_message(game, group.bo, group.ada)
 

@@ -329,14 +329,14 @@ class Person(ChatView):
     async def react(self, message: Message | int, *emojis: str, where: SharedChatView | None = None) -> None:
         """Replace this person's reactions to a message. Passing no emojis removes them.
 
-        As Telegram may do, a message's first reaction is also reported to the bot as an edit that changes nothing.
+        As Telegram may do, the first person's reaction to a message is also reported as an edit that changes nothing.
         """
         invalid_emojis = [emoji for emoji in emojis if not is_allowed_reaction(emoji)]
         if invalid_emojis:
             raise CannotDo(f"{invalid_emojis[0]} is not a valid reaction")
         chat, message_id = self._chat_containing(message, where), self._message(message, where).message_id
         reactions = chat.reactions.setdefault(message_id, {})
-        if emojis and not any(reactions.values()):
+        if emojis and not any(each for user, each in reactions.items() if user != self._world.bot.id):
             unchanged_message = Message({"edit_date": self._world.now(), **chat.messages[message_id].raw})
             self._world.report(chat, unchanged_message, edited=True)
         old_emojis, reactions[self.id] = reactions.get(self.id, []), list(emojis)
