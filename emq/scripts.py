@@ -1,6 +1,7 @@
 """Loads the Lua scripts. Each script is one file, which is read once; the server runs it by its SHA-1 digest.
 
 A line ``-- include: name`` in a script, or in an included file, is replaced by ``lua/shared/name.lua``.
+A file that the script has already included outside any block is not included again, so its state exists once.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ NATIVE_COMMANDS = {"extend_lock": "EMQ.EXTEND", "extend_locks": "EMQ.EXTENDS"}
 """Maps scripts to their equivalents in native/emq.c, which have the same keys, arguments and replies."""
 
 _READING_SCRIPTS = ("backlog", "counts", "labels", "preview", "state")
-_INCLUDE_LINE = re.compile(r"^ *-- include: ([a-z_]+)$", re.MULTILINE)
+_INCLUDE_LINE = re.compile(r"^( *)-- include: ([a-z_]+)$", re.MULTILINE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,7 +49,7 @@ def folder() -> Path:
 @functools.cache
 def script(name: str) -> Script:
     """Return the script called ``name``, with its includes expanded."""
-    return Script.of(name, _expand_includes(folder() / f"{name}.lua") + "\n")
+    return Script.of(name, _expand_includes(folder() / f"{name}.lua", set()) + "\n")
 
 
 def only_reads(candidate: Script) -> bool:
@@ -56,6 +57,13 @@ def only_reads(candidate: Script) -> bool:
     return candidate.name in _READING_SCRIPTS and candidate is script(candidate.name)
 
 
-def _expand_includes(path: Path) -> str:
-    text = path.read_text(encoding="utf-8").rstrip("\n")
-    return _INCLUDE_LINE.sub(lambda line: _expand_includes(folder() / "shared" / f"{line[1]}.lua"), text)
+def _expand_includes(path: Path, included: set[str]) -> str:
+    def expand(line: re.Match[str]) -> str:
+        indent, name = line.groups()
+        if name in included:
+            return ""
+        visible = set(included) if indent else included  # what a block defines is not visible after it
+        visible.add(name)
+        return _expand_includes(folder() / "shared" / f"{name}.lua", visible)
+
+    return _INCLUDE_LINE.sub(expand, path.read_text(encoding="utf-8").rstrip("\n"))

@@ -9,6 +9,7 @@ ARGV   1 line     bytes
 REPLY  {lines}            the length of the log
        0                  no row
        EMQARG             keep is malformed
+FULL   refused: it stores data that the job can do without
 ]]
 local row, logs, base = KEYS[1], KEYS[2], KEYS[3]
 local line, keep = ARGV[1], ARGV[2]

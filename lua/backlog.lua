@@ -16,6 +16,7 @@ BUILT  pending      zset    waiting jobs without a lane
        metrics:completed hash the count
        metrics:failed hash the count
 REPLY  {due, rated, finished, claimable, leased, blocking}  see shared/count_backlog.lua; the two flags are 1 or 0
+FULL   runs: it only reads
 ]]
 local active, base = KEYS[1], KEYS[2]
 

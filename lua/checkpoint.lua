@@ -14,6 +14,7 @@ REPLY  1                  stored, and the lease now ends at now + lease
        EMQSTALE           a later claim holds it
        EMQIDLE            the job is not in flight: reaped, scheduled or dead
        EMQARG             lease is malformed
+FULL   runs: it serves existing work
 ]]
 local active, row, base = KEYS[1], KEYS[2], KEYS[3]
 local id, token, lease, data, marks = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
@@ -36,6 +37,7 @@ if not redis.call('ZSCORE', active, id) then
 end
 
 -- include: clock
+-- include: ignore_full
 
 redis.call('HSET', row, 'checkpoint', data)
 if marks == '1' then

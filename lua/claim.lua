@@ -50,6 +50,7 @@ REPLY  {id, payload, terms ...}  the jobs served, lanes first
        n                    none served after n misses (0: no job is waiting; 1000 or more: call again)
        EMQARG               lease, size, source or bytes is malformed
        EMQSTATE             the server has lost the caller's limits; nothing was claimed
+FULL   runs: it serves existing work
 ]]
 local pending, ring, active, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local lease, size, source, review, bytes, vacates, marks, ranks, generation = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7], ARGV[8], ARGV[9]
@@ -83,8 +84,7 @@ if (generation or '') ~= '' and generation ~= settings.generation then
   return redis.error_reply('EMQSTATE the server has lost the declared limits: declare them again')
 end
 redis.call('ZCARD', active) -- fail on a wrong type before any write
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', active)
+-- include: ignore_full
 
 -- include: clock
 
@@ -106,7 +106,7 @@ end
 
 local served, misses, deadline = {}, 0, digits(now + lease)
 if source == 'pending' or (mixed and redis.call('LLEN', ring) == 0) then
-  misses = claim_pending(base, pending, active, deadline, size, served, new_budget(bytes))
+  misses = claim_pending(base, pending, active, deadline, size, served, new_budget(bytes, true))
 else
   -- Included only in this branch: the server redefines a script's functions on every call, which slows small claims.
   -- include: claim_lanes
@@ -124,7 +124,7 @@ else
     end
     if mixed and #served < size then
       local of_lanes = #served - before
-      missed = missed + claim_pending(base, pending, active, deadline, size - #served, served, new_budget(bytes))
+      missed = missed + claim_pending(base, pending, active, deadline, size - #served, served, new_budget(bytes, true))
       local lacking = math.min(size - #served, 100 - of_lanes)
       if lacking > 0 then
         missed = missed + claim_lanes(base, ring, active, deadline, lacking, served, lane_budget, false)

@@ -36,9 +36,11 @@ BUILT  job:<id>     hash    the job, or its parent
        schedule     zset    delayed jobs
 REPLY  {settlement ...}     one for each pair, in input order; a server error on a pair is its settlement
        1                    completed
+       2                    not yet: send it again. Removing a reaped job from its lane may search the ring.
        0                    no job: no row, or it was completed
        EMQARG               remember is malformed; nothing was written
        EMQSTALE             a later claim holds it, or it is neither in flight nor waiting
+FULL   runs: it serves existing work
 ]]
 local active, base = KEYS[1], KEYS[2]
 local lifetime = ARGV[1]
@@ -123,8 +125,7 @@ local function notify_parent(id, result)
     -- parent.
     -- include: flow
     signal_parent = signal_ancestors
-    -- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
-    redis.call('PERSIST', base .. 'job:' .. id)
+    -- include: ignore_full
   end
   signal_parent(base, id, 'done', result or id)
 end
@@ -236,6 +237,9 @@ local function complete(i)
   local refused, place, group, parent, has_extra_keys, result = check(i)
   if refused then
     return refused
+  end
+  if place == 'lane' and search_budget <= 0 then
+    return 2
   end
   if parent then
     notify_parent(id, result)

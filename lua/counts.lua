@@ -19,6 +19,7 @@ BUILT  ring         list    groups whose lane can be served
        parents      zset    parents that wait for their children
 REPLY  {pending, active, scheduled, dead, completed, failed, dropped, in_lanes, parents}  in_lanes is -1 beyond limit
        EMQARG               limit is malformed
+FULL   runs: it only reads
 ]]
 local pending, active, schedule, dead, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
 local limit = ARGV[1]
@@ -29,13 +30,13 @@ limit = positive(limit)
 if not limit or limit > 1000 then
   return redis.error_reply('EMQARG a limit must be a whole number from 1 to 1000')
 end
--- Count every group that any of these keys lists, because a group may be missing from one of them.
+-- Other clients do not write `groups`, so also count the groups that any of the other keys lists. `glimit` adds only the
+-- lanes that such a client has lost from the ring, and it may list any number of empty ones, so it is skipped if large.
 local lists = {
   { 'LLEN', 'LRANGE', base .. 'ring', 0, -1 },
   { 'SCARD', 'SMEMBERS', base .. 'groups' },
   { 'SCARD', 'SMEMBERS', base .. 'paused' },
   { 'HLEN', 'HKEYS', base .. 'gactive' },
-  { 'HLEN', 'HKEYS', base .. 'glimit' },
 }
 local in_lanes, seen = 0, {}
 for i = 1, #lists do
@@ -43,14 +44,16 @@ for i = 1, #lists do
     in_lanes = -1
   end
 end
+if redis.call('HLEN', base .. 'glimit') <= limit then
+  lists[#lists + 1] = { 'HLEN', 'HKEYS', base .. 'glimit' }
+end
 for i = 1, in_lanes < 0 and 0 or #lists do
-  local groups = redis.call(unpack(lists[i], 2))
-  for position = 1, #groups do
-    local group = groups[position]
-    if not seen[group] then
-      seen[group] = true
-      in_lanes = in_lanes + redis.call('ZCARD', base .. 'g:' .. group .. ':pending')
-    end
+  local lanes = {}
+  for _, group in ipairs(redis.call(unpack(lists[i], 2))) do
+    lanes[#lanes + 1], seen[group] = not seen[group] and base .. 'g:' .. group .. ':pending' or nil, true
+  end
+  for position = 1, #lanes > 0 and redis.call('EXISTS', unpack(lanes)) > 0 and #lanes or 0 do
+    in_lanes = in_lanes + redis.call('ZCARD', lanes[position])
   end
 end
 return {

@@ -33,6 +33,7 @@ BUILT  job:<id>     hash    the job, whose dead_at is valid if `spent` equals `a
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  {removed, looked, last}  jobs deleted, jobs examined, and the last id examined
        EMQARG               before or limit is malformed
+FULL   runs: it serves existing work
 ]]
 local dead, base = KEYS[1], KEYS[2]
 local before, first, after, limit = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
@@ -48,8 +49,7 @@ end
 
 -- include: clock
 
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', dead)
+-- include: ignore_full
 
 local from = after == '' and '-' or '(' .. after
 local members = redis.call('ZRANGEBYLEX', dead, from, '+', 'LIMIT', 0, digits(limit))

@@ -29,6 +29,7 @@ BUILT  job:<id>     hash    its parent
 REPLY  1                    deleted
        0                    no row
        EMQSTATE             it is not dead
+FULL   runs: it serves existing work
 ]]
 local dead, row, base = KEYS[1], KEYS[2], KEYS[3]
 local id = ARGV[1]
@@ -46,8 +47,7 @@ end
 
 -- include: clock
 
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', dead)
+-- include: ignore_full
 signal_ancestors(base, id, 'lost', 'it was deleted from the dead letters', now)
 discard(base, id)
 redis.call('ZREM', dead, id)

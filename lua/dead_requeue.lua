@@ -24,12 +24,13 @@ REPLY  1                    requeued
        0                    no row
        EMQSTATE             it is not dead
        EMQFLOW              it lost a required child, or its flow was cancelled
+FULL   runs: it serves existing work
 ]]
 local dead, row, base = KEYS[1], KEYS[2], KEYS[3]
 local id = ARGV[1]
 
 -- include: branded
--- include: lane
+-- include: claimable
 -- include: counter
 
 local job = redis.call('HMGET', row, 'attempts', 'group', 'dedup', 'abandoned')
@@ -44,12 +45,10 @@ if job[4] then
   return redis.error_reply('EMQFLOW the job cannot be requeued because ' .. job[4] .. '; enqueue a new flow instead')
 end
 group = group and is_branded(group) and group
-local waiting_set = group and base .. 'g:' .. group .. ':pending' or base .. 'pending'
-local was_empty = redis.call('ZCARD', waiting_set) == 0 -- fail on a wrong type before any write
-local in_flight = group and in_flight_of(base, group)
+-- ZCARD also fails on a wrong type before any write.
+local depth = redis.call('ZCARD', group and base .. 'g:' .. group .. ':pending' or base .. 'pending')
 
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', dead)
+-- include: ignore_full
 if (children_left(base, id) or 0) > 0 then
   redis.call('ZADD', base .. 'parents', 0, id)
   redis.call('HSET', row, 'state', 'awaiting_children')
@@ -58,14 +57,7 @@ if (children_left(base, id) or 0) > 0 then
   redis.call('ZREM', dead, id)
   return 1
 end
--- Update the ring first, and remove a job from its old set last. That way, if a permission error stops the script,
--- every job is still in some set, and no lane with jobs is missing from the ring.
-if group then
-  ring_add_for_job(base, group, in_flight, was_empty)
-else
-  wake(base)
-end
-redis.call('ZADD', waiting_set, 0, id)
+make_claimable(base, group, id, depth)
 if dedup then
   redis.pcall('SET', base .. 'de:' .. dedup, id, 'NX')
 end

@@ -32,6 +32,7 @@ REPLY  1                    the job is scheduled
        0                    no row
        EMQSTALE             a later claim holds it, or it is neither in flight nor waiting
        EMQARG               delay or patience is malformed
+FULL   runs: it serves existing work
 ]]
 local active, schedule, row, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local id, token, delay, started, patience, reason = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
@@ -67,8 +68,7 @@ end
 
 -- include: clock
 
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', row)
+-- include: ignore_full
 if patience then
   delay = math.min(math.max(delay, math.floor(waited / 4)), 300000, patience - waited)
   redis.call('HSET', row, 'waited', digits(waited + delay), 'last_error', reason)

@@ -24,8 +24,9 @@ BUILT  job:<id>     hash    the job
        gordered     hash    ordered group -> the scheduled job that blocks its lane
        paused       set     paused groups
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
-REPLY  {removed, kept}      jobs deleted, and children of flows that were kept
+REPLY  {removed, kept, left}  jobs deleted, children of flows that were kept, and jobs left because searches were costly
        EMQARG               skip or limit is malformed
+FULL   runs: it serves existing work
 ]]
 local source, base = KEYS[1], KEYS[2]
 local group, skip, limit = ARGV[1], ARGV[2], ARGV[3]
@@ -35,6 +36,7 @@ local group, skip, limit = ARGV[1], ARGV[2], ARGV[3]
 -- include: discard
 -- include: dedup
 -- include: unblock
+-- include: emptied
 
 skip, limit = whole(skip), positive(limit)
 if not skip or not limit or limit > 1000 then
@@ -45,9 +47,10 @@ if group ~= '' then
 end
 
 local members = redis.call('ZRANGE', source, digits(skip), digits(skip + limit - 1))
-local kept = 0
-for i = 1, #members do
-  local id = members[i]
+local examined, kept = 0, 0
+while examined < #members and search_budget > 0 do
+  examined = examined + 1
+  local id = members[examined]
   local job = is_branded(id) and redis.pcall('HMGET', base .. 'job:' .. id, 'parent', 'dedup', 'after', 'group') or {}
   if job[1] then
     kept = kept + 1
@@ -60,8 +63,7 @@ for i = 1, #members do
     redis.call('ZREM', source, id)
   end
 end
-if group ~= '' and redis.call('ZCARD', source) == 0 then
-  redis.call('LREM', base .. 'ring', 0, group)
-  redis.pcall('SREM', base .. 'groups', group)
+if group ~= '' then
+  drop_lane_if_empty(base, group)
 end
-return { #members - kept, kept }
+return { examined - kept, kept, #members - examined }

@@ -12,6 +12,7 @@ REPLY  {verdict ...}      one for each pair, in input order; a server error on a
        1                  enqueued
        0                  the job already exists, in any state; nothing was written
        EMQKIND            the id is not JOB-namespaced
+FULL   refused: it admits new work
 ]]
 local pending, base = KEYS[1], KEYS[2]
 

@@ -9,7 +9,8 @@ KEYS   1 row      hash    the job
 ARGV   1 id       string  a JOB id
        2 payload  bytes
        3 group    string  the job's lane; '' if it has none
-BUILT  pending    zset    waiting jobs without a lane
+BUILT  job:<id>   hash    the job, by its name
+       pending    zset    waiting jobs without a lane
        g:<group>:pending zset the lane
        ring       list    groups that can be served
        gactive    hash    group -> jobs in flight
@@ -20,24 +21,16 @@ BUILT  pending    zset    waiting jobs without a lane
        wake       list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  1                  enqueued
        0                  the job already exists, in any state; nothing was written
+FULL   runs: it serves existing work
 ]]
 local row, base = KEYS[1], KEYS[2]
 local id, payload, group = ARGV[1], ARGV[2], ARGV[3]
 
--- include: join_lane
--- include: known
--- include: admit
+-- include: create
 
 if is_known(row) then
   return 0
 end
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', row)
-if group == '' then
-  admit(base, row, base .. 'pending', id, payload)
-else
-  -- Write the row last. If a missing permission stops the script, a resent job is then not mistaken for a duplicate.
-  join_lane(base, group, id)
-  redis.call('HSET', row, 'state', 'pending', 'attempts', '0', 'payload', payload, 'group', group)
-end
+-- include: ignore_full
+create_job(base, id, payload, group)
 return 1

@@ -13,6 +13,7 @@ REPLY  1                  the lease now ends at now + lease
        EMQSTALE           a later claim holds it
        EMQIDLE            the job is not in flight: reaped, scheduled or dead
        EMQARG             lease is malformed, or row is not this id's row in the queue of active
+FULL   runs: it serves existing work
 ]]
 local active, row = KEYS[1], KEYS[2]
 local id, token, lease = ARGV[1], ARGV[2], ARGV[3]

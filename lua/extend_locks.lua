@@ -12,6 +12,7 @@ ARGV   1 lease    string  ms from now; 'ms@clock': from that reading of the serv
 BUILT  job:<id>   hash    attempts
 REPLY  {id ...}           the ids not extended, in input order, repeated where they were repeated
        EMQARG             lease or the shape is malformed
+FULL   runs: it serves existing work
 ]]
 local active, base = KEYS[1], KEYS[2]
 local lease = ARGV[1]

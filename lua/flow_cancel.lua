@@ -31,20 +31,16 @@ BUILT  job:<id>     hash    the child, or one of its descendants
        gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  {verdict ...}        one for each entry, in input order; a server error on an entry is its verdict
        1                    applied; any remaining work is in flow:cancels
+FULL   runs: it serves existing work
 ]]
 local pending, base = KEYS[1], KEYS[2]
 
 -- include: number
--- include: branded
--- include: wake
 -- include: error_of
 -- include: each
--- include: signal
--- include: withdraw
 -- include: cancel
 
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', pending)
+-- include: ignore_full
 
 -- Return whether a new job has reused the id of a cancelled job.
 local function is_reused(id)
@@ -54,7 +50,9 @@ end
 
 local function cancel(i)
   local parent, child, ms = ARGV[4 * i - 3], ARGV[4 * i - 2], whole(ARGV[4 * i]) and ARGV[4 * i] or '0'
-  if (parent == child and not is_reused(child)) or (parent ~= child and cancel_child(base, parent, child, ms)) then
+  if search_budget <= 0 then
+    cancel_later(base, '', parent, child, ms)
+  elseif (parent == child and not is_reused(child)) or (parent ~= child and cancel_child(base, parent, child, ms)) then
     cancel_descendants(base, child, ms)
   end
   return 1

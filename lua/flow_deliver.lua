@@ -27,6 +27,7 @@ BUILT  job:<id>     hash    the parent
 REPLY  {verdict ...}        one for each signal, in input order; a server error on an item is its verdict
        1                    applied, or no longer needed
        {parent ...}         applied, and these parents died: {id, reason, start of payload}
+FULL   runs: it serves existing work
 ]]
 local pending, base = KEYS[1], KEYS[2]
 
@@ -36,6 +37,7 @@ local pending, base = KEYS[1], KEYS[2]
 -- include: flow
 -- include: failed_parents
 -- include: clock
+-- include: ignore_full
 
 local function deliver(i)
   local parent, child, policy, text = ARGV[4 * i - 3], ARGV[4 * i - 2], ARGV[4 * i - 1], ARGV[4 * i]

@@ -33,6 +33,7 @@ REPLY  1                    the first job is new
        {child ...}          it was sent alone and is waiting: its finished children
        EMQKIND              an id is not JOB-namespaced; nothing was written
        EMQFLOW              an id belongs to a job that is not this part of the flow; nothing was written
+FULL   refused: it admits new work
 ]]
 local pending, base = KEYS[1], KEYS[2]
 
@@ -142,7 +143,7 @@ for i = 1, #jobs do
   else
     new[id] = not job.exists
     if new[id] and job.children == '0' then
-      make_claimable(base, job.group, id)
+      make_claimable(base, is_branded(job.group) and job.group, id)
       write_row(job, 'pending')
       any_claimable = true
     elseif new[id] then

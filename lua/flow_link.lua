@@ -9,6 +9,7 @@ BUILT  job:<id>     hash    the parent
        job:<id>:children hash child that has not completed -> its on_death and queue
 REPLY  1                    listed
        0                    the parent no longer exists, so the children must not be enqueued
+FULL   refused: it admits new work
 ]]
 local parents, base = KEYS[1], KEYS[2]
 local id = ARGV[1]

@@ -31,6 +31,7 @@ BUILT  job:<id>     hash    a parent, or a child
        deaths       list    records of dead jobs that name a hook
 REPLY  {after, problems}    where to continue, '' after the last page; how many problems were found
        {cursor, problems, parent ...} the same, and the parents that died: {id, reason, start of payload}
+FULL   runs: it serves existing work
 ]]
 local parents, base = KEYS[1], KEYS[2]
 local after, mode = ARGV[1], ARGV[2]
@@ -72,6 +73,7 @@ local function check_children(id)
     if outcome and children_left_if_awaited(base, id, child) then
       problems = problems + 1
       if apply then
+        -- include: ignore_full
         local policy, text = signal_for(child, outcome, on_death, detail)
         signal_ancestors(base, id, 'inherited', apply_signal(base, id, child, policy, text, now), now)
         if token then -- signal each death only once, so that the parent can be requeued before the child

@@ -48,6 +48,7 @@ BUILT  journal:seen zset    worker -> its latest heartbeat, server ms
 REPLY  1                    every expectation holds
        0                    one does not, or the worker had stopped
        EMQARG               batch is malformed, or an entry is incomplete
+FULL   runs: it serves existing work
 ]]
 local workers, base = KEYS[1], KEYS[2]
 local worker, state, batch = ARGV[1], ARGV[2], ARGV[3]

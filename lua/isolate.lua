@@ -10,6 +10,7 @@ REPLY  1                  recorded
        0                  no such job
        EMQSTALE           a later claim holds the job
        EMQIDLE            the job is not in flight
+FULL   runs: it serves existing work
 ]]
 local active, row, base = KEYS[1], KEYS[2], KEYS[3]
 local id, token = ARGV[1], ARGV[2]
@@ -24,7 +25,6 @@ end
 if not redis.call('ZSCORE', active, id) then
   return redis.error_reply('EMQIDLE the job is not in flight')
 end
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', row)
+-- include: ignore_full
 redis.call('HSET', row, 'isolated', token)
 return 1

@@ -30,6 +30,7 @@ REPLY  {1, id}             the job is new, and has the key
        {0, id}             no job was added; that job has the key, and the new payload if debounced
        EMQKIND             the id is not JOB-namespaced
        EMQARG              a number is malformed
+FULL   refused: it admits new work
 ]]
 local row, pending, schedule, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local id, payload, dedup, ttl, quiet, remember, group = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7]
@@ -38,8 +39,7 @@ local id, payload, dedup, ttl, quiet, remember, group = ARGV[1], ARGV[2], ARGV[3
 -- include: branded
 -- include: wake
 -- include: first_due
--- include: known
--- include: admit
+-- include: create
 -- include: ended
 
 if string.sub(id, 1, 3) ~= 'JOB' then
@@ -111,16 +111,12 @@ if quiet > 0 or holder_state then
     redis.call('HSET', row, 'after', holder) -- promote.lua holds this job back until the holder has ended
     mark_due(row)
   end
+  if group ~= '' then
+    redis.call('HSET', row, 'group', group)
+  end
   wake_if_first(base, schedule, id)
-elseif group == '' then
-  admit(base, row, pending, id, payload)
 else
-  -- include: join_lane
-  join_lane(base, group, id)
-  redis.call('HSET', row, 'state', 'pending', 'attempts', '0', 'payload', payload)
-end
-if group ~= '' then
-  redis.call('HSET', row, 'group', group)
+  create_job(base, id, payload, group)
 end
 -- `spent` tells complete.lua to release the key.
 redis.call('HSET', row, 'dedup', dedup, 'spent', '0')

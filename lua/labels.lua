@@ -14,6 +14,7 @@ ARGV   1 width      int     bytes to examine of each payload and each error
 BUILT  job:<id>     hash    the job, whose dead_at is valid if `spent` equals `attempts`
 REPLY  {{call, error, died, state} ...} for each job read: its payload up to a task's arguments, last_error, dead_at and state
        EMQARG               width is malformed
+FULL   runs: it only reads
 ]]
 local dead, base = KEYS[1], KEYS[2]
 local width = ARGV[1]

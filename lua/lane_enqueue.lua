@@ -18,6 +18,7 @@ REPLY  {verdict ...}      one for each triple, in input order; a server error on
        1                  enqueued
        0                  the job already exists, in any state; nothing was written
        EMQKIND            the id is not JOB-namespaced
+FULL   refused: it admits new work
 ]]
 local ring, base = KEYS[1], KEYS[2]
 

@@ -10,28 +10,30 @@ ARGV   1 group    string  branded id
 BUILT  g:<group>:pending zset waiting jobs of a lane
        gactive      hash    group -> jobs in flight
        paused       set     paused groups
-       groups       set     groups whose lane has jobs
        wake:emq     list    one token if a worker has something to do
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  1                  limited
        EMQARG             limit is malformed
+FULL   runs: it serves existing work
 ]]
 local glimit, ring, base = KEYS[1], KEYS[2], KEYS[3]
 local group, limit, ordered = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
--- include: lane
--- include: lane_counters
+-- include: reopen
 
 limit = positive(limit)
 if not limit then
   return redis.error_reply('EMQARG limit must be a whole number above 0')
 end
 local in_flight = in_flight_of(base, group)
+local was_ordered = redis.call('HEXISTS', base .. 'gordered', group) == 1
+if limit == limit_of(base, group) and was_ordered == (ordered == '1') and redis.call('LLEN', ring) > SHORT_RING then
+  return 1 -- a producer may set the same limit before each job, and that must not search a long ring
+end
 redis.call('LLEN', ring) -- fail on a wrong type before any write
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', glimit)
+-- include: ignore_full
 redis.call('HSET', glimit, group, digits(limit))
 if ordered == '1' then
   redis.call('HSETNX', base .. 'gordered', group, '')
@@ -40,6 +42,7 @@ else
 end
 if in_flight >= limit then
   redis.call('LREM', ring, 0, group)
+else
+  reopen_lane(base, group, in_flight)
 end
-ring_add_if_missing(base, group, in_flight)
 return 1

@@ -7,13 +7,13 @@ KEYS   1 paused   set     paused groups
 ARGV   1 group    string  branded id
 REPLY  1                  paused
        0                  it was already paused
+FULL   runs: it serves existing work
 ]]
 local paused, ring, base = KEYS[1], KEYS[2], KEYS[3]
 local group = ARGV[1]
 
 redis.call('LLEN', ring) -- fail on a wrong type before any write
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', paused)
+-- include: ignore_full
 local added = redis.call('SADD', paused, group)
 redis.call('LREM', ring, 0, group)
 if added == 0 then

@@ -9,6 +9,7 @@ ARGV   1 group      string  branded id
        3 limit      int     how many to examine, 1 to 1000
 BUILT  job:<id>     hash    its state, and its count of expired leases
        g:<group>:pending zset the lane, by its name
+       pending      zset    unused, because every job here has a lane
        gactive      hash    group -> jobs in flight
        glimit       hash    group -> concurrency limit
        paused       set     paused groups
@@ -18,13 +19,13 @@ BUILT  job:<id>     hash    its state, and its count of expired leases
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  {moved, looked}      jobs requeued, and expired leases examined
        EMQARG               skip or limit is malformed
+FULL   runs: it serves existing work
 ]]
 local active, lane, base = KEYS[1], KEYS[2], KEYS[3]
 local group, skip, limit = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
--- include: lane
--- include: lane_counters
+-- include: returning
 
 skip, limit = whole(skip), positive(limit)
 if not skip or not limit or limit > 1000 then
@@ -34,25 +35,16 @@ end
 
 redis.call('ZCARD', lane) -- fail on a wrong type before any write
 local expired = redis.call('ZRANGEBYSCORE', active, '-inf', digits(now), 'LIMIT', digits(skip), digits(limit))
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 if #expired > 0 then
-  redis.call('PERSIST', active)
+  -- include: ignore_full
 end
--- Update the ring first, and remove a job from its old set last. That way, if a permission error stops the script,
--- every job is still in some set, and no lane with jobs is missing from the ring.
 local moved = 0
 for i = 1, #expired do
   local id = expired[i]
   local row = redis.pcall('HMGET', base .. 'job:' .. id, 'group', 'state')
   if row[1] == group and row[2] == 'active' then
-    local in_flight = in_flight_of(base, group) - 1
-    local was_out = redis.call('ZCARD', lane) == 0 or in_flight == limit_of(base, group) - 1
-    ring_add_for_job(base, group, in_flight, was_out)
-    redis.call('ZADD', lane, 0, id)
-    redis.call('HSET', base .. 'job:' .. id, 'state', 'pending')
-    redis.call('ZREM', active, id)
+    return_job(base, group, id)
     redis.pcall('HINCRBY', base .. 'job:' .. id, 'lapses', 1)
-    decrement_in_flight(base, group)
     moved = moved + 1
   end
 end

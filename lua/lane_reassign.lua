@@ -22,12 +22,13 @@ REPLY  1                  moved
        0                  it was already in that group
        -1                 no row
        EMQSTATE           it is in flight
+FULL   runs: it serves existing work
 ]]
 local row, lane, base = KEYS[1], KEYS[2], KEYS[3]
 local id, group = ARGV[1], ARGV[2]
 
--- include: lane
--- include: lane_counters
+-- include: join_lane
+-- include: emptied
 -- include: unblock
 
 local job = redis.call('HMGET', row, 'attempts', 'group')
@@ -41,28 +42,20 @@ end
 if redis.call('ZSCORE', base .. 'active', id) then
   return redis.error_reply('EMQSTATE the job is in flight')
 end
-local was_empty = redis.call('ZCARD', lane) == 0 -- fail on a wrong type before any write
-local in_flight = in_flight_of(base, group)
+local depth = redis.call('ZCARD', lane) -- this also fails on a wrong type before any write
 
 local is_waiting = redis.call('ZSCORE', base .. 'pending', id)
   or (source and redis.call('ZSCORE', base .. 'g:' .. source .. ':pending', id))
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', row)
--- Update the ring first, and remove a job from its old set last. That way, if a permission error stops the script,
--- every job is still in some set, and no lane with jobs is missing from the ring.
-if is_waiting then
-  ring_add_for_job(base, group, in_flight, was_empty)
-end
+-- include: ignore_full
 redis.call('HSET', row, 'group', group)
+-- Remove the job from its old set last, so that a missing permission cannot leave it in no set.
 if is_waiting then
-  redis.call('ZADD', lane, 0, id)
+  join_lane(base, group, id, depth)
 end
 redis.call('ZREM', base .. 'pending', id)
 if source then
   redis.call('ZREM', base .. 'g:' .. source .. ':pending', id)
-  if redis.call('ZCARD', base .. 'g:' .. source .. ':pending') == 0 then
-    ring_remove(base, source)
-  end
+  drop_lane_if_empty(base, source)
   unblock_lane(base, source, id)
 end
 return 1

@@ -5,32 +5,27 @@ KEYS   1 paused   set     paused groups
        2 lane     zset    the group's waiting jobs, all at score 0
        3 base     string  emq:{q}:
 ARGV   1 group    string  branded id
-BUILT  gactive    hash    group -> jobs in flight
+BUILT  g:<group>:pending zset the lane, by its name
+       gactive    hash    group -> jobs in flight
        glimit     hash    group -> concurrency limit
        ring       list    groups that can be served
-       groups     set     groups whose lane has jobs
        wake:emq   list    one token when the lane enters the ring
        wake       list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  1                  resumed
        0                  it was not paused
+FULL   runs: it serves existing work
 ]]
 local paused, lane, base = KEYS[1], KEYS[2], KEYS[3]
 local group = ARGV[1]
 
--- include: lane
+-- include: reopen
 
-local can_serve = redis.call('ZCARD', lane) > 0
-  and in_flight_of(base, group) < limit_of(base, group)
-  and not redis.call('LPOS', base .. 'ring', group)
--- A server that is out of memory rejects a script only if its first write may allocate memory. PERSIST allocates
--- nothing, and changes nothing here because the key has no expiry, so the writes after it are allowed.
-redis.call('PERSIST', paused)
+redis.call('SCARD', paused) -- fail on a wrong type before any write
+-- include: ignore_full
 -- Workers claim only from lanes in the ring (the round-robin list), so add the lane to it before clearing the pause.
 -- A script that fails, for example on a command that the user's ACL denies, is not rolled back. In the opposite order,
 -- such a failure would leave the lane unpaused but outside the ring, where no worker would claim its jobs.
-if can_serve then
-  ring_add(base, group)
-end
+reopen_lane(base, group, nil, true)
 if redis.call('SREM', paused, group) == 0 then
   return 0
 end

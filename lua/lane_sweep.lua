@@ -11,10 +11,10 @@ BUILT  schedule     zset    delayed jobs
        glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
-       groups       set     groups whose lane has jobs
        wake:emq     list    one token if a worker has something to do
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  {cursor, lanes}      '' after the last step; the number of lanes unblocked
+FULL   runs: it serves existing work
 ]]
 local gordered, base = KEYS[1], KEYS[2]
 local cursor = ARGV[1]
@@ -23,16 +23,16 @@ local cursor = ARGV[1]
 -- include: unblock
 
 local PAGE = 500
-local MAX_UNBLOCKED = 20 -- each one searches the ring
 
 local start, unblocked = cursor == '' and '0' or cursor, 0
 local step = redis.call('HSCAN', gordered, start, 'COUNT', PAGE)
 for i = 1, #step[2], 2 do
   local group, id = step[2][i], step[2][i + 1]
   if id ~= '' and not blocks_lane(base, group, id) then
-    if unblocked == MAX_UNBLOCKED then
+    if search_budget <= 0 then
       return { start, unblocked } -- the next step reads this page again
     end
+    -- include: ignore_full
     unblock_lane(base, group, id)
     unblocked = unblocked + 1
   end

@@ -9,26 +9,24 @@ BUILT  g:<group>:pending zset waiting jobs of a lane
        gactive      hash    group -> jobs in flight
        paused       set     paused groups
        ring         list    groups that can be served
-       groups       set     groups whose lane has jobs
        wake:emq     list    one token if a worker has something to do
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  1                  the limit was removed
        0                  it had no limit
+FULL   runs: it serves existing work
 ]]
 local glimit, lane, base = KEYS[1], KEYS[2], KEYS[3]
 local group = ARGV[1]
 
--- include: lane
--- include: lane_counters
+-- include: reopen
 
 redis.call('ZCARD', lane) -- fail on a wrong type before any write
 redis.call('HLEN', glimit) -- fail on a wrong type before any write
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', glimit)
+-- include: ignore_full
 -- Add the lane to the ring (the round-robin list that workers claim from) first. A script is not rolled back, so if an
 -- ACL denied this step after the limit was removed, no worker would ever claim the lane's jobs.
-ring_add_if_missing(base, group, -1)
+reopen_lane(base, group, -1)
 redis.call('HDEL', base .. 'gordered', group)
 if redis.call('HDEL', glimit, group) == 0 then
   return 0

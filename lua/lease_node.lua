@@ -10,6 +10,7 @@ BUILT  node:<number> string the owner's name
 REPLY  n                  the owner holds the nth number until now + ttl
        0                  other owners hold all of them
        EMQARG             ttl is malformed
+FULL   runs: a worker needs a node id to serve existing work
 ]]
 local nodes, base = KEYS[1], KEYS[2]
 local owner, ttl = ARGV[1], ARGV[2]
@@ -25,8 +26,7 @@ for at = 3, #ARGV do
   local node = base .. 'node:' .. number
   local holder = redis.call('GET', node)
   if not holder or holder == owner then
-    -- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
-    redis.call('PERSIST', node)
+    -- include: ignore_full
     redis.call('SET', node, owner, 'PX', digits(ttl))
     return at - 2
   end

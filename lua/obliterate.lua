@@ -21,6 +21,7 @@ BUILT  pending      zset    waiting jobs without a lane
 REPLY  {cursor, removed, outboxes}  '0' after the last step; how many keys it deleted; how many outboxes have entries
        EMQSTATE             the queue is not paused, or jobs are in flight
        EMQARG               cursor or count is malformed
+FULL   runs: it serves existing work
 ]]
 local meta, active, base = KEYS[1], KEYS[2], KEYS[3]
 local cursor, count, force = ARGV[1], ARGV[2], ARGV[3]

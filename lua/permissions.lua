@@ -8,6 +8,7 @@ KEYS   1 pending  zset    stands for the queue's keys
        2 base     string  emq:{q}:
 BUILT  events     channel the queue's events
 REPLY  {command ...}      the refused commands; none if the server cannot tell
+FULL   runs: it only reads
 ]]
 local pending, base = KEYS[1], KEYS[2]
 

@@ -12,6 +12,7 @@ ARGV   1 kind       string  'hash' or 'list'
        3.. item     a field of the hash, or an index into the list
 REPLY  {{head, size, tail} ...} one for each item read, in input order; {} for a missing one
        EMQARG               width is malformed
+FULL   runs: it only reads
 ]]
 local row, base = KEYS[1], KEYS[2]
 local kind, width = ARGV[1], ARGV[2]

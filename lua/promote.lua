@@ -4,6 +4,9 @@ promote: move the scheduled jobs that are due to their lanes or to pending, and 
 A debounced job stays scheduled until its predecessor has ended. A job whose lane key has the wrong type also stays
 scheduled. In that case the other jobs are still moved, and the reply is the server's WRONGTYPE error.
 
+The retry of an ordered lane that has later jobs costs a search of the ring. The script stops early if such searches
+become costly, and then reports that the next job is due at once.
+
 KEYS   1 schedule   zset    job id -> due time, server ms
        2 pending    zset    waiting jobs, all at score 0
        3 base       string  emq:{q}:
@@ -21,8 +24,9 @@ BUILT  job:<id>     hash    state; the predecessor of a debounced job
        repeat       zset    name -> next time of repeats with an interval
        cron         zset    the same for repeats with a cron expression
        gordered     hash    ordered group -> the scheduled job that blocks its lane
-REPLY  {moved, dropped, ms} jobs moved, and ids without a row; ms until the next job or repeat, a day at most, -1: none
+REPLY  {moved, dropped, job, repeat}  jobs moved; ids without a row; ms until the next job and repeat, a day at most, -1: none
        EMQARG               limit is malformed
+FULL   runs: it serves existing work
 ]]
 local schedule, pending, base = KEYS[1], KEYS[2], KEYS[3]
 local limit = ARGV[1]
@@ -30,7 +34,7 @@ local limit = ARGV[1]
 -- include: number
 -- include: branded
 -- include: row
--- include: lane
+-- include: claimable
 -- include: unfinished
 -- include: unblock
 
@@ -45,53 +49,49 @@ end
 -- include: clock
 
 local due = redis.call('ZRANGEBYSCORE', schedule, '-inf', digits(now), 'LIMIT', 0, digits(limit))
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 if #due > 0 then
-  redis.call('PERSIST', schedule)
+  -- include: ignore_full
 end
--- Update the ring first, and remove a job from its old set last. That way, if a permission error stops the script,
--- every job is still in some set, and no lane with jobs is missing from the ring.
-local moved, dropped, has_ungrouped, failure = 0, 0, false, nil
+local moved, dropped, failure = 0, 0, nil
 for i = 1, #due do
+  if search_budget <= 0 then
+    break
+  end
   local id = due[i]
   local row = job_row(base, id)
   local group = row and row[2]
   local after = row and redis.call('HGET', base .. 'job:' .. id, 'after')
-  local waiting_set = group and base .. 'g:' .. group .. ':pending' or pending
-  local waiting = redis.pcall('ZCARD', waiting_set)
-  if type(waiting) == 'table' then
-    failure = failure or waiting -- wrong type: skip this job and move the others
+  local depth = redis.pcall('ZCARD', group and base .. 'g:' .. group .. ':pending' or pending)
+  if type(depth) == 'table' then
+    failure = failure or depth -- wrong type: skip this job and move the others
   elseif row and is_unfinished(base, after) then
     redis.call('HSET', base .. 'job:' .. id, 'due', digits(now))
     redis.call('ZADD', schedule, digits(now + RECHECK_MS), id)
   elseif row then
-    if group then
-      ring_add_for_job(base, group, in_flight_of(base, group), waiting == 0)
-    end
-    redis.call('ZADD', waiting_set, 0, id)
+    make_claimable(base, group, id, depth)
     redis.call('HSET', base .. 'job:' .. id, 'state', 'pending')
     if after then
       redis.pcall('HDEL', base .. 'job:' .. id, 'after', 'due')
     end
-    unblock_lane(base, group, id)
+    unblock_lane(base, group, id, depth == 0)
     redis.call('ZREM', schedule, id)
-    moved, has_ungrouped = moved + 1, has_ungrouped or not group
+    moved = moved + 1
   else
     redis.call('ZREM', schedule, id)
     dropped = dropped + 1
   end
 end
 count_dropped(base, dropped)
-if has_ungrouped then
-  wake(base)
-end
 if failure then
   return failure
 end
-local soonest = math.huge
-for _, times in ipairs({ schedule, base .. 'repeat', base .. 'cron' }) do
-  local first = redis.pcall('ZRANGE', times, 0, 0, 'WITHSCORES')[2]
-  soonest = math.min(soonest, first and tonumber(first) or math.huge)
+
+local function ms_until_first(...)
+  local soonest = math.huge
+  for _, times in ipairs({ ... }) do
+    soonest = math.min(soonest, tonumber(redis.pcall('ZRANGE', times, 0, 0, 'WITHSCORES')[2] or '') or math.huge)
+  end
+  return soonest < math.huge and math.min(math.max(0, soonest - now), 86400000) or -1
 end
-local left = soonest < math.huge and math.min(math.max(0, soonest - now), 86400000) or -1
-return { moved, dropped, left }
+
+return { moved, dropped, ms_until_first(schedule), ms_until_first(base .. 'repeat', base .. 'cron') }

@@ -16,18 +16,17 @@ BUILT  taken      string  recent claims
        gactive    hash    group -> jobs in flight
        paused     set     paused groups
        ring       list    groups that can be served
-       groups     set     groups whose lane has jobs
        wake:emq   list    one token, since more may be claimed now
        wake       list    the same for EchoMQ's consumers, when the lane enters the ring
 REPLY  1                  set
        EMQARG             jobs or period is malformed
+FULL   runs: it serves existing work
 ]]
 local meta, grate, base = KEYS[1], KEYS[2], KEYS[3]
 local group, jobs, period, mode = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 -- include: number
--- include: lane
--- include: lane_counters
+-- include: reopen
 
 jobs, period = whole(jobs), positive(period)
 if not jobs or not period or period > 86400000 then
@@ -44,8 +43,7 @@ local function change_period(key, old_period)
   redis.call('SET', key, buckets, 'PX', digits(period), 'XX')
 end
 
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', meta)
+-- include: ignore_full
 local rate = jobs > 0 and digits(jobs) .. ' ' .. digits(period)
 if group == '' then
   redis.call('DEL', base .. 'taken')
@@ -68,7 +66,7 @@ else
     redis.call('HDEL', meta, 'lane_rates')
   end
   redis.call('ZREM', base .. 'resting', group)
-  ring_add_if_missing(base, group, in_flight_of(base, group))
+  reopen_lane(base, group)
 end
 wake(base)
 return 1

@@ -24,6 +24,7 @@ BUILT  job:<id>     hash    its state, and its count of expired leases
        metrics:dropped hash members that had no row
 REPLY  {moved, dropped}     jobs requeued, and members that were not active jobs
        EMQARG               limit is malformed
+FULL   runs: it serves existing work
 ]]
 local active, pending, base = KEYS[1], KEYS[2], KEYS[3]
 local limit = ARGV[1]
@@ -31,8 +32,7 @@ local limit = ARGV[1]
 -- include: number
 -- include: branded
 -- include: row
--- include: lane
--- include: lane_counters
+-- include: returning
 
 -- Return whether a job in `active` was already settled, that is, it is also in the set that matches its `state` field.
 -- This can happen if another client puts a settled job back into `active`.
@@ -61,34 +61,21 @@ end
 -- include: clock
 
 local expired = redis.call('ZRANGEBYSCORE', active, '-inf', digits(now), 'LIMIT', 0, digits(limit))
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 if #expired > 0 then
-  redis.call('PERSIST', active)
+  -- include: ignore_full
 end
--- Update the ring first, and remove a job from its old set last. That way, if a permission error stops the script,
--- every job is still in some set, and no lane with jobs is missing from the ring.
-local moved, dropped, missing, has_ungrouped, failure = 0, 0, 0, false, nil
+local moved, dropped, missing, failure = 0, 0, 0, nil
 for i = 1, #expired do
   local id = expired[i]
   local row = job_row(base, id)
   local group = row and row[2]
-  local waiting_set = group and base .. 'g:' .. group .. ':pending' or pending
-  local waiting = redis.pcall('ZCARD', waiting_set)
-  if type(waiting) == 'table' then
-    failure = failure or waiting -- wrong type: skip this job and move the others
+  local depth = redis.pcall('ZCARD', group and base .. 'g:' .. group .. ':pending' or pending)
+  if type(depth) == 'table' then
+    failure = failure or depth -- wrong type: skip this job and move the others
   elseif row and not is_settled(id, group) then
-    if group then
-      local in_flight = in_flight_of(base, group) - 1
-      ring_add_for_job(base, group, in_flight, waiting == 0 or in_flight == limit_of(base, group) - 1)
-    end
-    redis.call('ZADD', waiting_set, 0, id)
-    redis.call('HSET', base .. 'job:' .. id, 'state', 'pending')
-    redis.call('ZREM', active, id)
+    return_job(base, group, id, depth)
     redis.pcall('HINCRBY', base .. 'job:' .. id, 'lapses', 1)
-    if group then
-      decrement_in_flight(base, group)
-    end
-    moved, has_ungrouped = moved + 1, has_ungrouped or not group
+    moved = moved + 1
   else
     redis.call('ZREM', active, id)
     dropped, missing = dropped + 1, missing + (row and 0 or 1)
@@ -98,9 +85,6 @@ count_dropped(base, missing)
 for _, place in ipairs(redis.call('ZRANGEBYSCORE', base .. 'stopping', '-inf', digits(now), 'LIMIT', 0, 100)) do
   -- include: vacate
   pcall(vacate, base, place) -- ignore errors: the reply must report the jobs that were moved
-end
-if has_ungrouped then
-  wake(base)
 end
 if failure then
   return failure

@@ -15,6 +15,7 @@ ARGV   1 hour       int     hours since 1970
        2.. name             <id>:<row>, at most 1000
 BUILT  job:<id>     hash    the job, or its marker
 REPLY  {fates, id ...}      a letter for each row, and up to 1000 debounced ids whose job has ended
+FULL   runs: it serves existing work
 ]]
 local receipts, followers, base = KEYS[1], KEYS[2], KEYS[3]
 local hour = ARGV[1]
@@ -29,6 +30,7 @@ local function read_job(id)
   return job[1], job[2]
 end
 
+-- include: ignore_full
 local stored = redis.call('HMGET', receipts, unpack(ARGV, 2))
 local has_followers = redis.call('EXISTS', followers) == 1
 local fates, writes, ended = {}, {}, {}

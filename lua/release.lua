@@ -27,6 +27,7 @@ REPLY  {settlement ...}     one for each pair, in input order; a server error on
        0                    no such job
        EMQSTALE             a later claim holds the job, or this claim was already settled
        EMQARG               started is malformed; nothing was written
+FULL   runs: it serves existing work
 ]]
 local active, pending, base = KEYS[1], KEYS[2], KEYS[3]
 local started = ARGV[1]
@@ -36,8 +37,7 @@ local started = ARGV[1]
 -- include: error_of
 -- include: each
 -- include: place
--- include: lane
--- include: lane_counters
+-- include: returning
 
 if started ~= '0' and started ~= '1' then
   return redis.error_reply('EMQARG started must be 0 or 1')
@@ -61,34 +61,19 @@ end
 
 -- include: refund
 
-local has_ungrouped = false
-
--- The job enters its waiting set before it leaves `active`: if a missing permission stops the step, it is still in a set.
 local function release(i)
   local id, token = ARGV[i * 2], ARGV[i * 2 + 1]
   local refused, place, job = check(id, token)
   if refused then
     return refused
   end
-  local row, group = base .. 'job:' .. id, job.group
-  local waiting_set = group and base .. 'g:' .. group .. ':pending' or pending
-  local waiting = redis.call('ZCARD', waiting_set) -- fail on a wrong type before any write
-  -- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
-  redis.call('PERSIST', row)
+  local group, uncounted = job.group, digits(job.uncounted + 1)
+  -- ZCARD also fails on a wrong type before any write.
+  local depth = redis.call('ZCARD', group and base .. 'g:' .. group .. ':pending' or pending)
   if place == 'active' then
-    if group then
-      local in_flight = in_flight_of(base, group) - 1
-      ring_add_for_job(base, group, in_flight, waiting == 0 or in_flight == limit_of(base, group) - 1)
-    end
-    redis.call('ZADD', waiting_set, 0, id)
-  end
-  redis.call('HSET', row, 'state', 'pending', 'uncounted', digits(job.uncounted + 1), 'spent', token)
-  if place == 'active' then
-    redis.call('ZREM', active, id)
-    if group then
-      pcall(decrement_in_flight, base, group) -- ignore errors: the job is already released
-    end
-    has_ungrouped = has_ungrouped or not group
+    return_job(base, group, id, depth, 'uncounted', uncounted, 'spent', token)
+  else
+    redis.call('HSET', base .. 'job:' .. id, 'state', 'pending', 'uncounted', uncounted, 'spent', token)
   end
   if started == '0' then
     pcall(refund_permits, job, token)
@@ -96,8 +81,7 @@ local function release(i)
   return 1
 end
 
+-- include: ignore_full
+
 local settlements = each((#ARGV - 1) / 2, release)
-if has_ungrouped then
-  wake(base)
-end
 return settlements

@@ -43,6 +43,7 @@ REPLY  1                    removed or cancelled
        0                    no row, or the job has completed and cannot be cancelled
        EMQSTATE             the job is dead and cannot be cancelled
        EMQLOCK              an EchoMQ worker holds its lock
+FULL   runs: it serves existing work
 ]]
 local row, base = KEYS[1], KEYS[2]
 local id, dedup, remember = ARGV[1], ARGV[2], ARGV[3]
@@ -64,10 +65,9 @@ if job.locked and job.state ~= 'cancelled' then
 end
 
 -- include: clock
+-- include: ignore_full
 
 if not cancelling or job.state ~= 'cancelled' then
-  -- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
-  redis.call('PERSIST', base .. 'active')
   signal_ancestors(base, id, cancelling and 'lost' or 'removed', 'it was cancelled', now)
   withdraw(base, id, job, remember)
   free_key(base, id, dedup, true)

@@ -39,6 +39,7 @@ BUILT  job:<id>     hash    the job, its ancestors, and a debounced successor
        gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  {verdict ...}        for each job examined: 1 if it was removed, 2 if it is running, or 0 if it has ended
        EMQARG               remember is malformed
+FULL   runs: it serves existing work
 ]]
 local schedule, base = KEYS[1], KEYS[2]
 local remember = ARGV[1]
@@ -53,10 +54,8 @@ end
 
 -- include: clock
 
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', schedule)
--- Removing the last job of a lane searches the whole ring.
-local verdicts, ring_size, ring_entries_left = {}, redis.call('LLEN', base .. 'ring'), 200000
+-- include: ignore_full
+local verdicts = {}
 for i = 2, #ARGV do
   local id = ARGV[i]
   local job = read_job(base, id)
@@ -72,8 +71,7 @@ for i = 2, #ARGV do
   else
     verdicts[i - 1] = 0
   end
-  ring_entries_left = ring_entries_left - (job.group and ring_size or 0)
-  if ring_entries_left <= 0 then
+  if search_budget <= 0 then
     break
   end
 end

@@ -25,14 +25,14 @@ BUILT  job:<id>     hash    the job
        wake         list    the same for EchoMQ's consumers, for each lane that joins the ring
 REPLY  {cursor, orphans}    '0' when the scan is complete; {id, state in its row, new state, group or ''} for each
        EMQARG               cursor or count is malformed
+FULL   runs: it serves existing work
 ]]
 local pending, base = KEYS[1], KEYS[2]
 local cursor, count, mode = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
 -- include: branded
--- include: lane
--- include: lane_counters
+-- include: reopen
 -- include: death
 
 count = positive(count)
@@ -74,7 +74,7 @@ local function restore(id, state, group, new_state)
   elseif group then
     redis.call('SADD', base .. 'groups', group)
     redis.call('ZADD', base .. 'g:' .. group .. ':pending', 0, id)
-    ring_add_if_missing(base, group, in_flight_of(base, group))
+    reopen_lane(base, group) -- the ring may still list a lane whose key was lost
   else
     redis.call('ZADD', pending, 0, id)
     wake(base)
@@ -84,7 +84,7 @@ local function restore(id, state, group, new_state)
 end
 
 local pattern = string.format('%sjob:*', base)
-local step = redis.call('SCAN', cursor, 'MATCH', pattern, 'COUNT', digits(count), 'TYPE', 'hash')
+local step = redis.call('SCAN', cursor == '00' and '0' or cursor, 'MATCH', pattern, 'COUNT', digits(count), 'TYPE', 'hash')
 local orphans = {}
 for _, row in ipairs(step[2]) do
   local id = string.sub(row, #pattern)
@@ -93,8 +93,11 @@ for _, row in ipairs(step[2]) do
     local job = redis.call('HMGET', row, 'state', 'group', 'attempts')
     local state, group = job[1] or '', job[2] and is_branded(job[2]) and job[2]
     local new_state = whole(job[3] or '') and destination(id, state, group)
-    if new_state then
+    if new_state and search_budget <= 0 then
+      return { cursor == '0' and '00' or cursor, orphans } -- the next step reads this page again; '0' would end the scan
+    elseif new_state then
       if mode == 'apply' then
+        -- include: ignore_full
         restore(id, state, group, new_state)
       end
       orphans[#orphans + 1] = { id, state, new_state, group or '' }

@@ -11,8 +11,7 @@ BUILT  repeat     zset    name -> next time of repeats with an interval
        cron       zset    the same for repeats with a cron expression
        repeat:<name> hash the repeat
        declared:<name> string exists if the repeat belongs to a periodic task
-       job:<new>  hash    the job
-       job:<id>   hash    an earlier job of the repeat
+       job:<id>   hash    the job, or an earlier job of the repeat
        g:<group>:pending zset its lane, if the repeat has one
        gactive    hash    group -> jobs in flight
        glimit     hash    group -> concurrency limit
@@ -26,15 +25,14 @@ REPLY  1                  enqueued
        3                  enqueued, although the previous three jobs of a declared repeat are unfinished
        0                  another caller was first, or the repeat was cancelled or replaced
        EMQARG             a time is malformed, or `following` is not later than `due`
+FULL   refused: it admits new work
 ]]
 local pending, base = KEYS[1], KEYS[2]
 local name, due, following, new = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 -- include: number
 -- include: branded
--- include: known
--- include: wake
--- include: admit
+-- include: create
 -- include: unfinished
 
 local is_extra = due == 'now'
@@ -45,9 +43,9 @@ end
 
 local times = base .. 'repeat'
 local time = redis.call('ZSCORE', times, name)
-if time then
+if time and redis.call('ZSCORE', base .. 'cron', name) then
   redis.call('ZREM', base .. 'cron', name) -- left behind if EchoMQ replaced a cron repeat
-else
+elseif not time then
   times = base .. 'cron'
   time = redis.call('ZSCORE', times, name)
 end
@@ -79,13 +77,7 @@ elseif redis.call('EXISTS', base .. 'declared:' .. name) == 1 then -- other repe
   piles_up = third ~= '' and is_unfinished(base, first) and is_unfinished(base, second) and is_unfinished(base, third)
   redis.call('HSET', base .. 'repeat:' .. name, 'recent', new .. ' ' .. first .. ' ' .. second)
 end
-if group and is_branded(group) then
-  -- include: join_lane
-  join_lane(base, group, new)
-  redis.call('HSET', base .. 'job:' .. new, 'state', 'pending', 'attempts', '0', 'payload', payload, 'group', group)
-else
-  admit(base, base .. 'job:' .. new, pending, new, payload)
-end
+create_job(base, new, payload, group and is_branded(group) and group or '')
 redis.call('ZADD', times, following, name)
 if piles_up then
   return 3

@@ -20,6 +20,7 @@ BUILT  repeat     zset    name -> next time of repeats with an interval; a name 
        wake:emq   list    one token when it is due before the others
 REPLY  1                  it is new, its schedule changed, or its next time was restored
        0                  it existed; its payload, lane and overlap setting were updated, unless mode is 'restore'
+FULL   refused: it admits new work
 ]]
 local cron, base = KEYS[1], KEYS[2]
 local name, field, schedule, first, payload, group, overlap, mode = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7], ARGV[8]

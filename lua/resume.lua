@@ -7,6 +7,7 @@ KEYS   1 meta     hash    `paused`
 BUILT  ring       list    groups that can be served
        wake:emq   list    one token if jobs are waiting
 REPLY  1                  resumed
+FULL   runs: it serves existing work
 ]]
 local meta, pending, base = KEYS[1], KEYS[2], KEYS[3]
 

@@ -40,6 +40,7 @@ REPLY  scheduled            the job is scheduled
        0                    no row
        EMQSTALE             a later claim holds it, or it is neither in flight nor waiting
        EMQARG               delay or max is malformed
+FULL   runs: it serves existing work
 ]]
 local active, schedule, dead, row, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
 local id, token, delay, max, reason, trace = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
@@ -82,8 +83,7 @@ redis.call('ZCARD', exhausted and dead or schedule) -- fail on a wrong type befo
 
 -- include: clock
 
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', row)
+-- include: ignore_full
 if exhausted then
   -- include: death
   record_death(base, id)

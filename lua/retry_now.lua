@@ -7,6 +7,7 @@ ARGV   1.. id       a job
 BUILT  job:<id>     hash    the job
        wake:emq     list    one token if a job became due
 REPLY  {verdict ...}        for each job: 1 if it is due, or 0 if it is not a scheduled retry
+FULL   runs: it serves existing work
 ]]
 local schedule, base = KEYS[1], KEYS[2]
 
@@ -15,8 +16,7 @@ local schedule, base = KEYS[1], KEYS[2]
 -- include: wake
 -- include: clock
 
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', schedule)
+-- include: ignore_full
 local verdicts = {}
 for i = 1, #ARGV do
   local id = ARGV[i]

@@ -14,6 +14,7 @@ REPLY  1                   the job is scheduled
        0                   the job already exists, in any state; nothing was written
        EMQKIND             the id is not JOB-namespaced
        EMQARG              mode or ms is malformed
+FULL   refused: it admits new work
 ]]
 local row, schedule, base = KEYS[1], KEYS[2], KEYS[3]
 local id, payload, group, mode, ms = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]

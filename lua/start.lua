@@ -11,11 +11,13 @@ BUILT  job:<id>   hash    started
 REPLY  {verdict ...}      one for each pair, in input order; a server error on a pair is its verdict
        1                  marked, by this call or an earlier one
        0                  the claim no longer holds the job; nothing was written
+FULL   runs: it serves existing work
 ]]
 local active, base = KEYS[1], KEYS[2]
 
 -- include: error_of
 -- include: each
+-- include: ignore_full
 
 local function start(i)
   local id, token = ARGV[i * 2 - 1], ARGV[i * 2]
@@ -23,8 +25,6 @@ local function start(i)
   if redis.call('HGET', row, 'attempts') ~= token or not redis.call('ZSCORE', active, id) then
     return 0
   end
-  -- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-  redis.call('PERSIST', row)
   redis.call('HSET', row, 'started', token)
   return 1
 end

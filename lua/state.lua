@@ -22,6 +22,7 @@ REPLY  pending              is waiting, without a lane
        cancelled            was cancelled, and is remembered
        unknown              has a row and is in no set
        absent               has no row, or only a marker that lingers; see complete.lua
+FULL   runs: it only reads
 ]]
 local row, base = KEYS[1], KEYS[2]
 local id = ARGV[1]

@@ -11,6 +11,7 @@ ARGV   1 bytes      int     take no further record once those returned have this
        2.. id               new job ids; at most this many records have an id at one time
 REPLY  {id, payload ...}    the records that have an id
        EMQARG               bytes is malformed
+FULL   runs: it serves existing work
 ]]
 local deaths, hooks, base = KEYS[1], KEYS[2], KEYS[3]
 local bytes = ARGV[1]
@@ -21,8 +22,7 @@ bytes = whole(bytes)
 if not bytes then
   return redis.error_reply('EMQARG bytes must be a whole number')
 end
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', hooks)
+-- include: ignore_full
 local records = redis.call('HGETALL', hooks)
 for i = 2, #records, 2 do
   bytes = bytes - #records[i]

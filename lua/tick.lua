@@ -29,6 +29,7 @@ BUILT  ring         list    groups that can be served
        gordered     hash    ordered groups
        wake:emq     list    one token if the caller waits and there are jobs
 REPLY  {ready, lapsed, signals, sweeps, ms, repeats, deaths}  see above
+FULL   runs: it serves existing work
 ]]
 local pending, base = KEYS[1], KEYS[2]
 local waits, copies, awaited = ARGV[1], ARGV[2], ARGV[3]
@@ -73,6 +74,7 @@ if key_count > 0 then -- the other keys hold jobs
     ready = 1
   end
   if ready == 1 and waits == '1' then
+    -- include: ignore_full
     wake(base)
   end
   lapsed = math.min(earliest(active), earliest(stopping)) <= now and 1 or 0

@@ -6,6 +6,7 @@ KEYS   1 row      hash    the job
 ARGV   1 payload  bytes
 REPLY  1                  done
        0                  no row
+FULL   refused: it admits new work
 ]]
 local row, base = KEYS[1], KEYS[2]
 local payload = ARGV[1]

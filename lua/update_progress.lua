@@ -6,6 +6,7 @@ KEYS   1 row      hash    the job
 ARGV   1 progress bytes
 REPLY  1                  done
        0                  no row
+FULL   refused: it stores data that the job can do without
 ]]
 local row, base = KEYS[1], KEYS[2]
 local progress = ARGV[1]

@@ -12,18 +12,16 @@ BUILT  g:<group>:pending zset waiting jobs of a lane
        glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served
-       groups       set     groups whose lane has jobs
        wake:emq     list    one token if a worker has something to do
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  1                    done
        EMQARG               lease is malformed
+FULL   runs: it serves existing work
 ]]
 local stopping, base = KEYS[1], KEYS[2]
 local lease = ARGV[1]
 
 -- include: number
--- include: lane
--- include: lane_counters
 -- include: vacate
 
 lease = whole(lease)
@@ -32,8 +30,7 @@ if not lease then
 end
 -- include: clock
 
--- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
-redis.call('PERSIST', stopping)
+-- include: ignore_full
 for i = 2, #ARGV do
   if lease == 0 then
     vacate(base, ARGV[i])

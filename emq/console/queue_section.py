@@ -65,7 +65,8 @@ async def _render_tab(
     name, previews, pager = queue.name, Previews(queue), Pager(request.query)
     match tab:
         case "":
-            lanes = await queue.admin.browse_lanes(10) if sample.counts.in_lanes else []
+            depths = await queue.lanes.depths() if sample.counts.in_lanes else {}
+            lanes = await queue.admin._lane_rows(depths, depths, 10)
             tasks = await tasks_of_lanes(queue, [lane.group for lane in lanes])
             status = await Status.read([queue], {name: sample})
             return pages.queues.overview([*history.samples.get(name, ()), sample], status, lanes, tasks)

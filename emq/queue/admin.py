@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable
+import heapq
+from collections.abc import Iterable, Mapping
+from functools import partial
 from typing import Any, Literal
 
 from ..connection.connector import Connector
@@ -19,7 +21,8 @@ from ..support.digits import short_repr
 from .batches import Progress
 from .events import Events
 from .flow_signals import deliver_signals
-from .lanes import LANES_SLICE, Lanes, drain, set_rate
+from .lane_index import LANES_SLICE, LaneIndex
+from .lanes import Lanes, drain, set_rate
 from .repair import Orphan, repair_lanes, repair_orphans
 from .tokens import about
 from .validation import encode_payload, require_positive
@@ -54,6 +57,7 @@ class Admin:
         self._conn = conn
         self._keys = Keyspace(queue)
         self._events = Events(conn, queue)
+        self._index = LaneIndex(conn, self._keys)
 
     def __repr__(self) -> str:
         return f"<Admin of {self._keys.queue} on {self._conn.address}>"
@@ -138,7 +142,7 @@ class Admin:
         if held_back := [*set(waiting).difference(ring)]:
             are_paused = await self._conn.command("SMISMEMBER", k.paused, *held_back)
             ring += [group for group, is_paused in zip(held_back, are_paused, strict=True) if not is_paused]
-        heads = await self._on_each("ZRANGE", [k.lane(group.decode()) for group in ring], 0, 0)
+        heads = await self._index.on_each("ZRANGE", [group.decode() for group in ring], 0, 0)
         return Ages(
             pending=_oldest_age_ms(pending, now),
             in_lanes=_oldest_age_ms([id for ids in heads for id in ids], now),
@@ -197,41 +201,47 @@ class Admin:
             )
             ids = list(due_times)
         elif state != "pending":
-            (ids,) = await self._newest_ids([k.dead if state == "dead" else k.parents], limit, start)
+            source = k.dead if state == "dead" else k.parents
+            ids = await self._conn.command("ZREVRANGEBYLEX", source, start, "-", "LIMIT", 0, limit)
         else:
             ids = await self._newest_pending(limit, start)
         return {id.decode(): due_times.get(id) for id in ids if is_valid(id.decode(errors="replace"))}
 
     async def browse_lanes(self, limit: int = 50) -> list[LaneRow]:
         """Return the lanes that have jobs, have a limit or are paused, largest backlog first."""
-        k = self._keys
-        depths = await self._lanes.depths()
-        paused_groups, ordered_members, rates, *numeric_hashes = await self._pipeline(
-            ("SMEMBERS", k.paused),
-            ("HKEYS", k.gordered),
-            *(("HGETALL", key) for key in (k.grate, k.glimit, k.gactive, k.gweight)),
-        )
-        ordered_groups = {group.decode() for group in ordered_members}
-        paused_names, rate_by_group = {group.decode() for group in paused_groups}, pairs(rates)
-        limits, in_flight, weights = (
-            {group: int(n) for group, n in pairs(batch).items()} for batch in numeric_hashes
-        )
-        groups = sorted(
-            {*depths, *paused_names, *limits, *in_flight}, key=lambda group: (-depths.get(group, 0), group)
-        )
-        return [
-            LaneRow(
-                group,
-                depths.get(group, 0),
-                in_flight.get(group, 0),
-                limits.get(group),
-                rate_of(rate_by_group.get(group)),
-                weights.get(group, 1),
-                group in paused_names,
-                group in ordered_groups,
+        k, depths = self._keys, await self._lanes.depths()
+        groups = set(depths)
+        if len(groups) < require_positive(limit, "limit"):
+            for scan in (("SSCAN", k.paused), ("HSCAN", k.glimit), ("HSCAN", k.gactive)):
+                groups |= await self._index.members(*scan)
+        return await self._lane_rows(groups, depths, limit)
+
+    async def _lane_rows(self, groups: Iterable[str], depths: Mapping[str, int], limit: int) -> list[LaneRow]:
+        """Describe the ``limit`` lanes of ``groups`` that have the largest backlogs."""
+        k, rows = self._keys, list[LaneRow]()
+        largest = heapq.nsmallest(limit, groups, key=lambda group: (-depths.get(group, 0), group))
+        for start in range(0, len(largest), LANES_SLICE):
+            page = largest[start : start + LANES_SLICE]
+            settings = await self._pipeline(
+                *(("HMGET", key, *page) for key in (k.gactive, k.glimit, k.grate, k.gweight, k.gordered)),
+                ("SMISMEMBER", k.paused, *page),
             )
-            for group in groups[: require_positive(limit, "limit")]
-        ]
+            rows += [
+                LaneRow(
+                    group,
+                    depths.get(group, 0),
+                    int(in_flight or 0),
+                    at_most and int(at_most),
+                    rate_of(rate),
+                    int(weight or 1),
+                    bool(is_paused),
+                    blocker is not None,
+                )
+                for group, in_flight, at_most, rate, weight, blocker, is_paused in zip(
+                    page, *settings, strict=True
+                )
+            ]
+        return rows
 
     async def throughput(self, seconds: Duration = 1.0) -> Throughput:
         """Return the jobs completed and dead-lettered per second, measured over ``seconds``."""
@@ -431,26 +441,13 @@ class Admin:
 
     async def _newest_pending(self, limit: int, start: str) -> list[bytes]:
         """Return the ids of the newest pending jobs, including those in lanes."""
-        k = self._keys
-        sets = [k.pending, *(k.lane(group) for group in await self._lanes.groups())]
+        groups, read = ["", *await self._index.waiting()], partial(self._index.on_each, "ZREVRANGEBYLEX")
         # First read only the newest id of each set, and rank the sets by that id. The page has at most `limit` jobs, so
         # only the first `limit` sets can contribute to it.
-        heads = zip(await self._newest_ids(sets, 1, start), sets, strict=True)
-        newest_sets = sorted(((ids[0], name) for ids, name in heads if ids), reverse=True)[:limit]
-        id_lists = await self._newest_ids([name for _, name in newest_sets], limit, start)
+        heads = zip(await read(groups, start, "-", "LIMIT", 0, 1), groups, strict=True)
+        newest = sorted(((ids[0], group) for ids, group in heads if ids), reverse=True)[:limit]
+        id_lists = await read([group for _, group in newest], start, "-", "LIMIT", 0, limit)
         return sorted((id for ids in id_lists for id in ids), reverse=True)[:limit]
-
-    async def _newest_ids(self, sets: list[str], limit: int, start: str) -> list[list[bytes]]:
-        """Return the newest ids in each sorted set, in descending order from ``start``."""
-        return await self._on_each("ZREVRANGEBYLEX", sets, start, "-", "LIMIT", 0, limit)
-
-    async def _on_each(self, command: str, keys: list[str], *args: str | int) -> list[Reply]:
-        """Run a command on each key, in pipelines that are short enough not to delay other clients."""
-        replies: list[Reply] = []
-        for start in range(0, len(keys), LANES_SLICE):
-            batch = keys[start : start + LANES_SLICE]
-            replies += await self._pipeline(*((command, key, *args) for key in batch))
-        return replies
 
     async def _page_by_score(self, source: str, limit: int, before: str) -> dict[bytes, int]:
         """Return a page of a sorted set's ids and scores, highest score first, starting after the id ``before``."""

@@ -11,6 +11,7 @@ from ..ids import is_valid
 from ..results import Admission, KeyVerdict, Verdict
 from ..scripts import script
 from .batches import flush_each, read_key_verdict, read_verdict
+from .core import MOVE_SLICE
 from .leases import Leases
 from .settling import Settling
 from .validation import (
@@ -23,6 +24,7 @@ from .validation import (
     refuse_invalid_ids,
     require_keys,
     require_non_negative,
+    require_positive,
 )
 
 
@@ -57,8 +59,15 @@ class QueueBase(Leases, Settling):
 
         Source: lua/promote.lua
         """
-        moved_count, next_due_ms = await self._move(script("promote"), self._keys.schedule, limit)
-        return moved_count, next_due_ms if next_due_ms >= 0 else None
+        remaining, total, job_ms = require_positive(limit, "limit"), 0, 0
+        while remaining > 0 and job_ms == 0:
+            moved_count, dropped_count, job_ms, repeat_ms = await self._promote_once(remaining)
+            total, remaining = total + moved_count, remaining - moved_count - dropped_count
+        return total, min((ms for ms in (job_ms, repeat_ms) if ms >= 0), default=None)
+
+    async def _promote_once(self, limit: int = MOVE_SLICE) -> list[int]:
+        """Make one call of lua/promote.lua, and return its reply."""
+        return await self._move("promote", self._keys.schedule, limit)
 
     async def _schedule(self, id: str, payload: str | bytes, mode: str, ms: int, *group: str) -> Admission:
         """Schedule one job. If a ``group`` is given, the job enters that group's lane when it is due."""

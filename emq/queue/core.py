@@ -10,7 +10,7 @@ from ..connection.resp import Reply, Word
 from ..durations import Milliseconds
 from ..errors import MalformedArgument
 from ..keys import Keyspace
-from ..scripts import Script, script
+from ..scripts import script
 from .batches import CHUNK, MAX_CHUNK, flush_chunks
 from .tokens import about, require_job
 from .validation import non_negative_ms, require_positive
@@ -85,20 +85,7 @@ class QueueCore:
         with about(id):
             return require_job(await self._conn.run(script(name), keys, args))
 
-    async def _move(self, lua_script: Script, source: str, limit: int) -> tuple[int, int]:
-        """Run the reap or promote script until ``limit`` jobs are handled or none are left.
-
-        Return the number of jobs moved, and the milliseconds until the next due job (-1 if the script reports none).
-        """
-        remaining, total, next_due_ms = require_positive(limit, "limit"), 0, -1
-        while remaining > 0:
-            slice_size = min(remaining, MOVE_SLICE)
-            moved_count, dropped_count, *rest = await self._conn.run(
-                lua_script, (source, self._keys.pending, self._keys.base), (slice_size,)
-            )
-            total += moved_count
-            remaining -= moved_count + dropped_count
-            next_due_ms = rest[0] if rest else -1
-            if moved_count + dropped_count < slice_size:
-                break
-        return total, next_due_ms
+    async def _move(self, name: str, source: str, limit: int) -> list[int]:
+        """Run the reap or promote script once, on at most ``limit`` jobs, and return its reply."""
+        keys = (source, self._keys.pending, self._keys.base)
+        return [*await self._conn.run(script(name), keys, (min(limit, MOVE_SLICE),))]

@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 
 from ..connection.connector import Connector
 from ..connection.migration import migration_wait
-from ..connection.resp import Reply, ServerError, Word, checked
+from ..connection.resp import Reply, ServerError, checked, is_error
 from ..errors import (
     EmqError,
     MalformedQueue,
@@ -166,12 +166,12 @@ class FlowSignals:
                 malformed_entries.append(raw)
             elif signal.queue not in self.blocked:
                 by_queue.setdefault(signal.queue, []).append((raw, signal))
-        await self._remove([], malformed_entries)
+        quarantined_count = await self._remove([], malformed_entries)
         for queue, entries in by_queue.items():
             self._send_tasks[queue] = start_task(self._send(queue, entries))
         if by_queue:
             await asyncio.wait([self._send_tasks[queue] for queue in by_queue], timeout=self._max_wait_s)
-        return len(malformed_entries)
+        return quarantined_count
 
     def _collect_receipts(self) -> list[_Receipt]:
         """Return the receipts of the finished deliveries.
@@ -209,29 +209,36 @@ class FlowSignals:
                 refusal = ServerRefused(reply.code, f"{reply.message} (queue {queue})")
             else:
                 poison_signals.append(raw)
-        await self._remove(delivered_signals, poison_signals)
+        removed_count = await self._remove(delivered_signals, poison_signals)
         if delivered_signals:
             self.reached.add(queue)
-        return _Receipt(len(delivered_signals), len(delivered_signals) + len(poison_signals), refusal)
+        return _Receipt(len(delivered_signals), removed_count, refusal)
 
-    async def _remove(self, delivered_signals: Sequence[bytes], poison_signals: Sequence[bytes]) -> None:
-        """Remove signals from the list. First copy the undeliverable ones to quarantine, so a crash loses none."""
-        k = self._keys
-        quarantine_commands: list[tuple[Word, ...]] = []
+    async def _remove(self, delivered_signals: Sequence[bytes], poison_signals: Sequence[bytes]) -> int:
+        """Remove signals from the list, and return their number.
+
+        The undeliverable ones are first copied to quarantine, so that a crash loses none. If a full server refuses the
+        copy, they stay in the list.
+        """
+        k, removable = self._keys, [*delivered_signals]
         for raw in poison_signals:
-            log.error(
-                "cannot deliver a flow signal; it is kept in %s: %.200r",
-                k.poison,
-                raw,
-                extra={"event_key": "emq.flows.delivery_failed"},
+            replies = await self._conn.pipeline(
+                [("RPUSH", k.poison, raw), ("LTRIM", k.poison, -MAX_POISON_SIGNALS, -1)]
             )
-            quarantine_commands += [("RPUSH", k.poison, raw), ("LTRIM", k.poison, -MAX_POISON_SIGNALS, -1)]
-        for commands in (
-            quarantine_commands,
-            [("LREM", self._key, 1, raw) for raw in (*delivered_signals, *poison_signals)],
-        ):
-            for reply in await self._conn.pipeline(commands) if commands else ():
-                checked(reply)
+            if not is_error(replies[0], "OOM"):
+                for reply in replies:
+                    checked(reply)
+                removable.append(raw)
+                log.error(
+                    "cannot deliver a flow signal; it is kept in %s: %.200r",
+                    k.poison,
+                    raw,
+                    extra={"event_key": "emq.flows.delivery_failed"},
+                )
+        commands = [("LREM", self._key, 1, raw) for raw in removable]
+        for reply in await self._conn.pipeline(commands) if commands else ():
+            checked(reply)
+        return len(removable)
 
 
 class CancelSignals(FlowSignals):

@@ -7,7 +7,6 @@ from datetime import datetime
 from typing import Literal, overload
 
 from ..connection.connector import Connector
-from ..connection.resp import checked
 from ..durations import Milliseconds, as_ms
 from ..errors import EmptyPipeline, Gone, MalformedArgument
 from ..ids import gate_group, is_valid, surely_valid
@@ -19,6 +18,7 @@ from .base import QueueBase
 from .batches import Progress, Source, claim_from, read_verdict
 from .core import MOVE_SLICE
 from .flow_sweep import sweep
+from .lane_index import LaneIndex
 from .priorities import DJANGO_RANKS
 from .tokens import about
 from .validation import (
@@ -36,13 +36,10 @@ from .validation import (
 DRAIN_SLICE = 200
 """The maximum number of jobs that one script call removes."""
 
-LANES_SLICE = 500
-"""The maximum number of lanes that are read in one round trip."""
-
 MAX_WEIGHT = 1_000
 
 # Each step of `recount` scans this many keys.
-_RECOUNT_SCAN_COUNT = 5_000
+_RECOUNT_SCAN_COUNT = 1_000
 
 _SOURCES: dict[str, Source] = {
     "lanes": "lanes+pending",
@@ -68,12 +65,12 @@ async def drain(
     removed_count, kept_count = initial_count, 0
     while True:
         args = (group, kept_count, DRAIN_SLICE)
-        deleted_count, skipped_count = await conn.run(script("drain"), (source, keys.base), args)
+        deleted_count, skipped_count, left_count = await conn.run(script("drain"), (source, keys.base), args)
         removed_count += int(deleted_count)
         kept_count += int(skipped_count)
         if progress is not None:
             progress(removed_count)
-        if deleted_count + skipped_count < DRAIN_SLICE:
+        if deleted_count + skipped_count < DRAIN_SLICE and not left_count:
             return removed_count
 
 
@@ -483,7 +480,7 @@ class Lanes(QueueBase):
 
         That bookkeeping is the ring (the list of lanes that take turns), each lane's count of jobs in flight, and the
         list of parents that wait for their children. Use this method after another client or an operator has changed
-        the queue's keys. It scans the server's keys, 5,000 keys per step.
+        the queue's keys. It scans the server's keys, 1,000 keys per step.
 
         Args:
             apply: correct the problems. If false, only count them.
@@ -496,14 +493,22 @@ class Lanes(QueueBase):
             WrongState: more than 10,000 jobs are in flight; nothing was done.
 
         Source: lua/recount.lua
+        Source: lua/lane_scan.lua
         Source: lua/flow_sweep.lua
         """
         k = self._keys
-        steps = self._conn.scan_with(
-            script("recount"), (k.active, k.ring, k.base), (_RECOUNT_SCAN_COUNT, "" if apply else "dry")
-        )
-        problems = sum([int(correction_count) async for _, correction_count in steps])
-        return problems + await sweep(self._conn, k, apply=apply)
+        keys, mode = (k.active, k.ring, k.base), "" if apply else "dry"
+        problems, _ = await self._conn.run(script("recount"), keys, (mode,))
+        # This copy of the ring only rules lanes out. The script searches the ring itself before it adds one.
+        listed = set(await self._index.ring())
+        steps = self._conn.scan_with(script("lane_scan"), (k.groups, k.base), (_RECOUNT_SCAN_COUNT, mode))
+        async for _, *found in steps:
+            unlisted = [group for group in map(bytes.decode, found) if group not in listed]
+            listed.update(unlisted)  # a scan may return a key twice
+            while unlisted:
+                lost_count, checked_count = await self._conn.run(script("recount"), keys, (mode, *unlisted))
+                problems, unlisted = problems + lost_count, unlisted[checked_count:]
+        return int(problems) + await sweep(self._conn, k, apply=apply)
 
     async def depth(self, group: str) -> int:
         """Return the number of jobs waiting in a lane."""
@@ -514,31 +519,21 @@ class Lanes(QueueBase):
 
         Each round trip reads up to 500 lanes, so the result is not an atomic snapshot.
         """
-        wanted_groups = [gate_group(group) for group in groups] if groups is not None else await self.groups()
-        depths: dict[str, int] = {}
-        for start in range(0, len(wanted_groups), LANES_SLICE):
-            batch = wanted_groups[start : start + LANES_SLICE]
-            replies = await self._conn.pipeline([("ZCARD", self._keys.lane(group)) for group in batch])
-            depths |= {group: int(checked(reply)) for group, reply in zip(batch, replies, strict=True)}
+        wanted = await self._index.waiting() if groups is None else [gate_group(group) for group in groups]
+        depths = dict(zip(wanted, await self._index.on_each("ZCARD", wanted), strict=True))
         return depths if groups is not None else {group: depth for group, depth in depths.items() if depth}
 
     async def parked(self) -> list[str]:
         """Return the paused groups in sorted order, including those with no jobs."""
-        members = await self._conn.command("SMEMBERS", self._keys.paused)
-        return sorted(group.decode() for group in members)
+        return sorted(await self._index.members("SSCAN", self._keys.paused))
 
     async def groups(self) -> list[str]:
         """Return every group that may have a waiting job. Those that can be served come first, in order of turn."""
-        k = self._keys
-        # No single key is guaranteed to list every lane, so combine the groups from all of these keys.
-        commands = (
-            ("LRANGE", k.ring, 0, -1), ("SMEMBERS", k.groups), ("SMEMBERS", k.paused), ("HKEYS", k.gactive),
-            ("HKEYS", k.glimit),
-        )  # fmt: skip
-        groups: dict[str, None] = {}
-        for reply in await self._conn.pipeline(commands):
-            groups |= dict.fromkeys(group.decode() for group in checked(reply))
-        return list(groups)
+        return await self._index.known()
+
+    @property
+    def _index(self) -> LaneIndex:
+        return LaneIndex(self._conn, self._keys)
 
     async def _change_lane(self, name: str, keys: Sequence[str], *args: str | int) -> bool:
         """Run the script that changes a setting of a lane, and return its reply."""

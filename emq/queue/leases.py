@@ -12,9 +12,9 @@ from ..keys import Keyspace
 from ..results import Claim, Held
 from ..scripts import script
 from .batches import Source, claim_from, extend_all
-from .core import QueueCore
+from .core import MOVE_SLICE, QueueCore
 from .tokens import about, format_token, format_tokens, id_token_pairs, require_job, split_held_jobs
-from .validation import encode_payload, positive_ms
+from .validation import encode_payload, positive_ms, require_positive
 
 
 class Leases(QueueCore):
@@ -129,8 +129,13 @@ class Leases(QueueCore):
 
         Source: lua/reap.lua
         """
-        moved_count, _ = await self._move(script("reap"), self._keys.active, limit)
-        return moved_count
+        remaining, total = require_positive(limit, "limit"), 0
+        while remaining > 0:
+            moved_count, dropped_count = await self._move("reap", self._keys.active, remaining)
+            total, remaining = total + moved_count, remaining - moved_count - dropped_count
+            if moved_count + dropped_count < MOVE_SLICE:
+                break
+        return total
 
     async def _claim(self, source: Source, size: int, lease_ms: Milliseconds) -> list[Claim]:
         claims, _ = await claim_from(self._conn, self._keys, source, size, positive_ms(lease_ms, "lease_ms"))

@@ -162,7 +162,7 @@ class Search:
 
     async def waiting_ids(self) -> set[str]:
         """Return the ids of all pending jobs, including those in lanes."""
-        return await self.scan(self._keys.pending, *map(self._keys.lane, await self._queue.lanes.groups()))
+        return await self.scan(self._keys.pending, *map(self._keys.lane, await self._queue.lanes.depths()))
 
     async def browse_ids(
         self, state: ListedState, selection: Selection | None, limit: int, before: str = ""

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import Literal
+from functools import partial
+from typing import Any, Literal, cast
 
 from ..connection.connector import Connector
 from ..connection.resp import Reply
 from ..durations import Milliseconds
+from ..errors import NotSent, Uncertain
 from ..ids import gate
 from ..results import Held, Refused, Settlement
 from ..scripts import script
@@ -37,6 +39,11 @@ async def is_lingering(conn: Connector, row: str, linger_ms: bytes | None) -> bo
     record expires, the job's result counts as expired, so readers must treat the job as absent.
     """
     return linger_ms is not None and await conn.command("PTTL", row) <= int(linger_ms)
+
+
+def _read_completion(reply: Reply) -> Any:
+    """Return a job's settlement, or ``None`` if the script has left the job to its next call."""
+    return None if reply == 2 else read_settlement(reply)
 
 
 class Settling(QueueCore):
@@ -100,7 +107,14 @@ class Settling(QueueCore):
             bodies = [encode_payload(results.get(id, b"")) for id in ids]
             words = list(map(_with_result, tokens, bodies))
         keys, columns = (self._keys.active, self._keys.base), (ids, words or tokens)
-        return await self._flush("complete", keys, columns, outcomes, read_settlement, words, (lifetime,))
+        send = partial(self._flush, "complete", keys, columns, outcomes, _read_completion, words, (lifetime,))
+        outcomes[:] = await send()
+        try:
+            while None in outcomes:
+                await send()
+        except NotSent as error:
+            raise Uncertain(str(error), verdicts=outcomes) from error
+        return cast("list[Settlement | Refused]", outcomes)
 
     async def retry(
         self,

@@ -12,8 +12,8 @@ from .jobs import Queue
 class Needs(NamedTuple):
     """The maintenance that a queue needs, as reported by lua/tick.lua, which describes the fields.
 
-    A worker uses the defaults when it has no reply from the script. They make it run every maintenance step except
-    one: the ``on_dead`` hooks of dead jobs are not enqueued until a later tick reports them in ``deaths``.
+    A worker uses the defaults if the server refuses the script. They make it run every maintenance step. It then also
+    looks for hooks, although ``deaths`` reports none.
     """
 
     claim: int = 1

@@ -1,6 +1,12 @@
--- Cancels the descendants of a job. A script must first include withdraw.lua, signal.lua, branded.lua and wake.lua.
+-- Cancels the descendants of a job.
 
--- One script call visits at most this many descendants. The remainder are deferred to `flow:cancels`.
+-- include: branded
+-- include: wake
+-- include: signal
+-- include: withdraw
+
+-- One script call visits at most this many descendants, or fewer if it spends its `search_budget`. The remainder are
+-- deferred to `flow:cancels`.
 local visits_left = 100
 
 -- Cancel one child of `parent`. Return whether its own children must be cancelled too.
@@ -26,7 +32,9 @@ local function cancel_child(base, parent, id, remember)
 end
 
 -- Leave the cancellation of `id` to a later call. If `parent` is `id`, only its children remain to be cancelled.
+-- `queue` is that job's queue, or '' for this one.
 local function cancel_later(base, queue, parent, id, remember)
+  queue = queue == '' and string.sub(base, 6, -3) or queue
   redis.call('RPUSH', base .. 'flow:cancels', packed_signal(queue, parent, id, '', remember))
   wake(base)
 end
@@ -40,7 +48,7 @@ local function cancel_descendants(base, root, remember)
     visits_left = visits_left - #sample / 2
     for i = 1, #sample, 2 do
       local child, queue = sample[i], string.sub(sample[i + 1], 4)
-      if queue ~= '' then
+      if queue ~= '' or search_budget <= 0 then
         cancel_later(base, queue, id, child, remember)
       elseif is_branded(child) and cancel_child(base, id, child, remember) then
         todo[#todo + 1] = child
@@ -48,7 +56,7 @@ local function cancel_descendants(base, root, remember)
       redis.call('HDEL', children, child)
     end
     if redis.call('EXISTS', children) == 1 then
-      cancel_later(base, string.sub(base, 6, -3), id, id, remember)
+      cancel_later(base, '', id, id, remember)
     end
   end
 end

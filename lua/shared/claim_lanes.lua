@@ -1,5 +1,13 @@
 -- include: ordered
 
+-- The set of lanes that let their turns pass, and how many of them in a row are now at the tail of the ring. Only a claim
+-- with priorities has any; see claim_ranked.lua.
+local yielding, yielded = {}, 0
+
+local function only_yielding_lanes_remain(ring)
+  return yielded > 0 and redis.call('LLEN', ring) <= yielded
+end
+
 -- Return up to `share` of a lane's oldest jobs, and whether it has more. A key of the wrong type counts as an empty lane,
 -- so that the others are still served.
 local function oldest_jobs(lane, share)
@@ -74,7 +82,7 @@ end
 local function turns_per_lane(lanes, want, is_whole_ring)
   local jobs_per_round = 0
   for i = 1, #lanes do
-    jobs_per_round = jobs_per_round + (lanes[i].room > 0 and lanes[i].weight or 0)
+    jobs_per_round = jobs_per_round + (lanes[i].room > 0 and not yielding[lanes[i].group] and lanes[i].weight or 0)
   end
   if lanes[1].turn_left or jobs_per_round == 0 or not is_whole_ring then
     return 1
@@ -111,7 +119,9 @@ local function claim_round(base, ring, active, deadline, lanes, turns, want, bud
     visited = visited + 1
     known[group] = lane.in_flight
     local missing_rows, more = 0, false
-    if limit > 0 then
+    if limit > 0 and yielding[group] then
+      more = true
+    elseif limit > 0 then
       local key, members = base .. 'g:' .. group .. ':pending', nil
       members, more = oldest_jobs(key, limit)
       missing_rows = put_in_flight(base, deadline, members, lane.jobs, leases, in_flight, budget)
@@ -137,7 +147,7 @@ local function claim_round(base, ring, active, deadline, lanes, turns, want, bud
       if want == 0 and #lane.jobs < turn then
         remainder, visited = digits(turn - #lane.jobs) .. ' ' .. group, visited - 1
       else
-        to_requeue[#to_requeue + 1] = group
+        to_requeue[#to_requeue + 1], yielded = group, yielding[group] and yielded + 1 or 0
       end
     end
   end
@@ -171,8 +181,9 @@ local function claim_lanes(base, ring, active, deadline, size, served, budget, s
   local turn_left, saved_group = string.match(saved_turn or '', '^(%d+) (.+)$')
   while #served < wanted and misses < 1000 and not budget.is_full and not (single_turn and #served > 0) do
     local want = wanted - #served
-    local groups = redis.call('LRANGE', ring, 0, single_turn and 0 or math.min(want, 500) - 1)
-    if #groups == 0 then
+    -- Read more lanes at once after misses, so that a small claim passes many held-back lanes in few rounds.
+    local groups = redis.call('LRANGE', ring, 0, single_turn and 0 or math.min(want + misses, 500) - 1)
+    if #groups == 0 or only_yielding_lanes_remain(ring) then
       break
     end
     local lanes = read_lanes(base, groups)

@@ -8,7 +8,7 @@
 -- Otherwise the origin is the child. Each ancestor passes on the same text, so it does not grow with the flow's depth.
 
 -- include: branded
--- include: join_lane
+-- include: claimable
 -- include: counter
 -- include: death
 
@@ -62,15 +62,6 @@ local function fail_parent(base, id, child, text, now)
   return state == 'awaiting_children' and passed_on or nil
 end
 
--- Make a job of a flow claimable, in its lane if it has one.
-local function make_claimable(base, group, id)
-  if is_branded(group) then
-    join_lane(base, group, id)
-  else
-    redis.call('ZADD', base .. 'pending', 0, id)
-  end
-end
-
 -- Apply a child's signal to a parent in this queue. If that dead-letters the parent, return the text to pass on.
 -- `recount` counts the signal even if the child is already in `processed`; pass it only if the child cannot have sent a
 -- signal since it was last enqueued.
@@ -85,7 +76,7 @@ local function apply_signal(base, id, child, policy, text, now, recount)
   -- Record the signal last. If a missing permission stops the script, the signal then counts when it is resent.
   local parent = left <= 1 and redis.call('HMGET', base .. 'job:' .. id, 'state', 'group') or {}
   if parent[1] == 'awaiting_children' then
-    make_claimable(base, parent[2] or '', id)
+    make_claimable(base, is_branded(parent[2] or '') and parent[2], id)
     redis.call('HSET', base .. 'job:' .. id, 'state', 'pending', 'spent', '0')
     redis.pcall('ZREM', base .. 'parents', id)
     wake(base)

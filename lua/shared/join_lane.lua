@@ -1,11 +1,17 @@
 -- include: lane
 
--- Add a job to its lane. The ring is updated first, so that a missing permission cannot leave an unserved lane.
-local function join_lane(base, group, id)
+-- Add a job to its lane. A caller that has already read the lane's `depth` passes it. For a job that is leaving
+-- `active`, pass the number that stay `in_flight`.
+-- The ring is updated first, so that a missing permission cannot leave a lane that is never served.
+local function join_lane(base, group, id, depth, in_flight)
   local lane = base .. 'g:' .. group .. ':pending'
-  local was_empty = redis.call('ZCARD', lane) == 0
-  if was_empty or searches_left > 0 then
-    ring_add_for_job(base, group, in_flight_of(base, group), was_empty)
+  if (depth or redis.call('ZCARD', lane)) == 0 then
+    redis.pcall('SADD', base .. 'groups', group)
+    ring_offer(base, group, in_flight or in_flight_of(base, group), 'absent')
+  elseif in_flight and in_flight == limit_of(base, group) - 1 then
+    ring_offer(base, group, in_flight, 'absent')
+  elseif checks_left > 0 then
+    ring_offer(base, group, in_flight or in_flight_of(base, group), 'listed')
   end
   redis.call('ZADD', lane, 0, id)
 end

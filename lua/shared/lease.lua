@@ -1,6 +1,8 @@
+-- include: search_budget
+
 -- Return the payload budget of one source of jobs. It becomes `is_full` when a job does not fit.
-local function new_budget(limit)
-  return { limit = limit > 0 and limit or math.huge, used = 0, is_full = false }
+local function new_budget(limit, of_pending)
+  return { limit = limit > 0 and limit or math.huge, used = 0, is_full = false, of_pending = of_pending }
 end
 
 -- Mark the rows of waiting jobs as active. Each job is appended to `leases`, and to `served` as {id, payload, attempts},
@@ -14,7 +16,9 @@ local function put_in_flight(base, deadline, members, served, leases, claimed_by
     local row, key = job_row(base, id)
     if row then
       local size = #row[3]
-      if used + size > limit and used > 0 then
+      -- A job in `pending` can have a group if another client put it there. Each may cost a search of the ring.
+      local is_costly = row[2] and budget.of_pending and next(claimed_by_group) and redis.call('LLEN', ring) > SHORT_RING
+      if is_costly or (used + size > limit and used > 0) then
         budget.is_full = true
         for unclaimed = #members, i, -1 do
           members[unclaimed] = nil

@@ -1,3 +1,5 @@
+-- include: search_budget
+
 -- Return which set holds a job that is being settled: 'active' normally, or 'lane' or 'pending' if its lease expired
 -- and it was requeued. Return nil if it is in none of these, which means that the caller no longer holds the job.
 local function place_of(base, id, group)
@@ -28,39 +30,20 @@ end
 -- Build the implementation of `ring_update`. The server redefines a script's functions on every call, which takes time,
 -- so the lane functions are defined only when a job has a group.
 local function define_ring_update()
-  -- include: lane
-  -- include: lane_counters
+  -- include: in_flight
+  -- include: emptied
 
-  return function(base, group, place, jobs, in_flight, limit)
-    local lane = base .. 'g:' .. group .. ':pending'
-    if place == 'active' then
-      in_flight = in_flight or decrement_in_flight(base, group, jobs)
-      if searches_left > 0 and redis.call('ZCARD', lane) == 0 then
-        return -- the usual case: the lane is empty, so its limit does not matter
-      end
-      limit = limit or limit_of(base, group)
-      if in_flight < limit and limit <= in_flight + jobs then
-        if redis.call('ZCARD', lane) > 0 and is_open(base, group, in_flight) then
-          ring_add(base, group)
-        end
-      elseif searches_left > 0 then
-        ring_restore(base, group, in_flight)
-      end
-    elseif place == 'lane' and redis.call('ZCARD', lane) == 0 then
-      ring_remove(base, group)
-    end
-  end
+  return { active = free_places, lane = drop_lane_if_empty }
 end
 
-local ring_update_impl
+local ring_update_by_place
 
--- Update a group's in-flight count and the ring after `jobs` of its jobs (1 by default) were settled. A lane that drops
--- below its limit, or is missing from the ring, is added to it; an empty lane is removed. Errors are ignored, because
--- the jobs are already settled. A caller that has updated the count itself passes `in_flight` and `limit`.
+-- Update a group's in-flight count and the ring after `jobs` of its jobs (1 by default) have left `place`. Errors are
+-- ignored, because the jobs are already settled. The last two arguments are those of `free_places`.
 local function ring_update(base, group, place, jobs, in_flight, limit)
-  if group then
-    ring_update_impl = ring_update_impl or define_ring_update()
-    pcall(ring_update_impl, base, group, place, jobs or 1, in_flight, limit)
+  if group and (place == 'active' or place == 'lane') then
+    ring_update_by_place = ring_update_by_place or define_ring_update()
+    pcall(ring_update_by_place[place], base, group, jobs or 1, in_flight, limit)
   end
 end
 

@@ -45,17 +45,14 @@ local lane_rates = { rested = false }
 -- its concurrency limit only leaves `resting`; it re-enters the ring when that condition ends.
 function lane_rates.resume_due()
   local groups = redis.call('ZRANGEBYSCORE', base .. 'resting', '-inf', digits(now), 'LIMIT', 0, 100)
-  for i = 1, #groups do
-    local group = groups[i]
-    local limit = tonumber(redis.call('HGET', base .. 'glimit', group) or '') or math.huge
-    if redis.call('ZCARD', base .. 'g:' .. group .. ':pending') > 0
-      and redis.call('SISMEMBER', base .. 'paused', group) == 0
-      and (tonumber(redis.call('HGET', base .. 'gactive', group) or '') or 0) < limit
-      and not redis.call('LPOS', ring, group)
-    then
-      redis.call('RPUSH', ring, group)
+  if #groups > 0 then
+    -- include: reopen
+    for i = 1, #groups do
+      if search_budget > 0 then
+        reopen_lane(base, groups[i])
+        redis.call('ZREM', base .. 'resting', groups[i])
+      end
     end
-    redis.call('ZREM', base .. 'resting', group)
   end
 end
 
@@ -84,17 +81,22 @@ function lane_rates.apply_limits(lanes, groups)
   for i = 1, #lanes do
     local lane, group = lanes[i], groups[i]
     lane.limiter = lane.room > 0 and rates[i] and limiter_for(base .. 'taken:' .. group, rates[i])
-    lane.room = lane.limiter and math.min(lane.room, lane.limiter.room) or lane.room
+    lane.places, lane.room = lane.room, lane.limiter and math.min(lane.room, lane.limiter.room) or lane.room
   end
 end
 
 -- Count a lane's claims against its rate limit. If that exhausts the limit and the lane has more jobs, add it to
--- `resting`.
+-- `resting`. A lane that was just served stays in a long ring instead: its limit may allow another claim by its next
+-- turn, and returning from `resting` would cost a search.
 function lane_rates.charge(lane, has_more)
   if #lane.jobs > 0 then
     lane.limiter.record_claims(lane.jobs, 'lane_permit')
   end
-  if lane.limiter.room <= 0 and has_more then
+  if lane.limiter.room > 0 or not has_more then
+    return
+  elseif #lane.jobs > 0 and redis.call('LLEN', ring) > SHORT_RING then
+    lane.room = lane.places
+  else
     local is_new = redis.call('ZADD', base .. 'resting', digits(lane.limiter.free_at), lane.group) == 1
     lane_rates.rested = lane_rates.rested or (is_new and #lane.jobs > 0)
   end

@@ -1,5 +1,5 @@
 -- include: branded
--- include: join_lane
+-- include: claimable
 
 -- Make a debounced successor, as returned by `free_key`, claimable. Call this after `ring_update`, because the
 -- successor may be in the same lane as the job that ended. Use pcall: after an error the successor is still due, so
@@ -10,11 +10,7 @@ local function promote_successor(base, id)
   end
   local row = base .. 'job:' .. id
   local group = redis.call('HGET', row, 'group')
-  if group and is_branded(group) then
-    join_lane(base, group, id)
-  else
-    redis.call('ZADD', base .. 'pending', 0, id)
-  end
+  make_claimable(base, group and is_branded(group) and group, id)
   redis.call('HSET', row, 'state', 'pending')
   redis.call('ZREM', base .. 'schedule', id)
   redis.call('HDEL', row, 'after', 'due')

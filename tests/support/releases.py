@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib.util
 import os
 import shutil
 import subprocess
@@ -10,6 +11,7 @@ import tempfile
 from dataclasses import dataclass
 from importlib.metadata import distributions
 from pathlib import Path
+from types import ModuleType
 
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
@@ -77,6 +79,16 @@ def require(release: Release = OLD) -> None:
     """Report an earlier release as missing, unless it is ready to run."""
     if reason := unavailable(release):
         missing(f"an earlier release: {reason}")
+
+
+def import_emq(release: Release) -> ModuleType:
+    """Import a release's emq beside the working tree's, under another name. Its imports are all relative."""
+    name = "emq" if release == NEW else f"emq_{release.root.name}"
+    if name not in sys.modules:
+        spec = importlib.util.spec_from_file_location(name, release.root / "emq" / "__init__.py")
+        sys.modules[name] = importlib.util.module_from_spec(spec)
+        spec.loader.exec_module(sys.modules[name])
+    return sys.modules[name]
 
 
 def prepare(release: Release) -> None:

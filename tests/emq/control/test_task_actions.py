@@ -145,7 +145,7 @@ async def test_a_long_ring_shortens_the_steps_of_a_removal(jobs):
 
     await task_jobs.remove(jobs, ids[:100], counts.append)
 
-    assert counts == [50, 100]
+    assert counts == [51, 100]  # 51 searches pass 200,000 entries, because the ring shrinks
 
 
 async def test_acting_on_two_tasks_in_a_backlog_while_a_worker_runs(own_real_server):

@@ -46,6 +46,7 @@ class Header:
     built: set[str] = field(default_factory=set)
     replies: set[str] = field(default_factory=set)
     width: int = 0
+    when_full: str = ""
 
 
 def script_file_text(verb: str) -> str:
@@ -56,7 +57,7 @@ def header(verb: str) -> Header:
     comment = script_file_text(verb).split("]]", 1)[0].removeprefix("--[[\n")
     found, section = Header(comment.splitlines()[0]), ""
     for line in comment.splitlines()[1:]:
-        start = re.match(r"(KEYS|ARGV|BUILT|REPLY) ", line)
+        start = re.match(r"(KEYS|ARGV|BUILT|REPLY|FULL) ", line)
         section = start[1] if start else (section if line.startswith("  ") else "")
         words = line[7:].split()
         if section in ("KEYS", "ARGV") and words and words[0].isdigit():
@@ -67,6 +68,8 @@ def header(verb: str) -> Header:
             found.built.add(words[0])
         elif section == "REPLY":
             found.replies.add(words[0])
+        elif section == "FULL":
+            found.when_full = words[0].removesuffix(":")
     return found
 
 
@@ -85,7 +88,8 @@ class Recorder:
         return self.reply
 
     async def scan_with(self, script: emq.Script, keys: Sequence[str], args: Sequence[Any]) -> Any:
-        yield await self.run(script, keys, ("0", *args))
+        reply = await self.run(script, keys, ("0", *args))
+        yield [b"0"] if script.name == "lane_scan" else reply
 
     async def command(self, *words: Any) -> list[bytes]:
         return [self.outboxes.pop(words[1])] if words[1] in self.outboxes else []
@@ -160,7 +164,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("schedule", "Queue.enqueue_at", 1, lambda jobs, _: jobs.enqueue_at(ID, b"", 5)),
     ("claim", "Queue.claim", [], lambda jobs, _: jobs.claim()),
     ("claim", "Queue.claim_batch", [], lambda jobs, _: jobs.claim_batch(5)),
-    ("promote", "Queue.promote", [0, 0, -1], lambda jobs, _: jobs.promote()),
+    ("promote", "Queue.promote", [0, 0, -1, -1], lambda jobs, _: jobs.promote()),
     ("reap", "Queue.reap", [0, 0], lambda jobs, _: jobs.reap()),
     ("complete", "Queue.complete", [1], lambda jobs, _: jobs.complete(ID, 1)),
     ("complete", "Queue.complete_many", [1, 0], lambda jobs, _: jobs.complete_many([(ID, 1)] * 2)),
@@ -211,8 +215,9 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("rate", "Admin.rate", 1, lambda _, admin: admin.rate(5)),
     ("claim", "Lanes.claim_any_and_look", [], lambda jobs, _: jobs.lanes.claim_any_and_look(5)),
     ("lane_weight", "Lanes.weight", 1, lambda jobs, _: jobs.lanes.weight(GROUP, 5)),
-    ("recount", "Lanes.recount", [b"", 0], lambda jobs, _: recount(jobs, "recount")),
-    ("flow_sweep", "Lanes.recount", [b"", 0], lambda jobs, _: recount(jobs, "flow_sweep")),
+    ("recount", "Lanes.recount", [0, 0], lambda jobs, _: recount(jobs, "recount")),
+    ("lane_scan", "Lanes.recount", [0, 0], lambda jobs, _: recount(jobs, "lane_scan")),
+    ("flow_sweep", "Lanes.recount", [0, 0], lambda jobs, _: recount(jobs, "flow_sweep")),
     ("lane_sweep", "LaneSweep.page", [b"", 0], lambda jobs, _: LaneSweep(jobs._conn, "cm").page(b"")),
     (
         "heartbeat",
@@ -231,12 +236,12 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
         lambda jobs, _: deaths.send_batch(jobs.conn, [deaths.Hook(jobs.name, ID, b"", "")]),
     ),
     ("lane_reassign", "Lanes.reassign", 1, lambda jobs, _: jobs.lanes.reassign(ID, GROUP)),
-    ("drain", "Lanes.drain", [0, 0], lambda jobs, _: jobs.lanes.drain(GROUP)),
+    ("drain", "Lanes.drain", [0, 0, 0], lambda jobs, _: jobs.lanes.drain(GROUP)),
     ("lane_reap", "Lanes.reap_group", [0, 0], lambda jobs, _: jobs.lanes.reap_group(GROUP)),
     ("pause", "Admin.pause", 1, lambda _, admin: admin.pause()),
     ("counts", "Admin.counts", [0] * 8, lambda _, admin: admin.counts()),
     ("counts", "Queue.counts", [0] * 8, lambda jobs, _: jobs.counts()),
-    ("drain", "Admin.drain", [0, 0], lambda _, admin: admin.drain()),
+    ("drain", "Admin.drain", [0, 0, 0], lambda _, admin: admin.drain()),
     ("obliterate", "Admin.obliterate", [b"0", 1, 0], lambda _, admin: admin.obliterate()),
     ("repair", "Admin.repair", [b"0", []], lambda _, admin: admin.repair()),
     ("state", "Admin.state", b"lane", lambda _, admin: admin.state(ID)),

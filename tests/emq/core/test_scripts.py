@@ -95,10 +95,10 @@ def test_script_header_lists_every_reply_that_the_body_returns(verb: str) -> Non
 
 @pytest.mark.parametrize("verb", VERBS)
 def test_scripts_return_all_errors_before_their_first_write(verb: str) -> None:
-    code = body(script_file_text(verb))
+    code = body(script_file_text(verb).replace("-- include: ignore_full", "'PERSIST'"))
     helpers = (
         r"\b(?:admit|finish|write_all|claim_pending|claim_lanes|claim_round|put_in_flight|write_leases|take_out|note_end|free_key|replace|count|count_dropped|wake"
-        r"|ring_\w+)\("
+        r"|ring_\w+|\w+_lane|make_claimable|create_job|return_job)\("
     )
     first_write = min(
         (found.start() for found in re.finditer(f"{WRITES}|{helpers}", code)), default=len(code)
@@ -168,6 +168,7 @@ async def test_method_sends_the_keys_and_arguments_in_the_script_header(
     if owner == "NodeKeeper":
         named["nodes"], named["base"] = NODE_KEYS
     items = {"enqueue": 1, "complete": 1, "deliver": 1, "keep": 1 + FIRST_REQUEST_CANDIDATES}.get(method, 2)
+    items = 0 if verb == "recount" else items
     items = deaths.BATCH_SIZE if owner == "deaths" else items
     assert ran == verb
     assert list(sent_keys) == [named[slot] for slot in head.keys.values()]

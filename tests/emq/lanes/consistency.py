@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Sequence
 from typing import Any
 
 import emq
@@ -27,6 +28,33 @@ for _, key in ipairs(found[2]) do
   end
 end
 return { found[1], keys }
+"""
+
+# Checks every lane on the server, or those in ARGV, which is quick enough to do after each step of a walk.
+_RING_FAULTS = """
+local base, listed, faults, groups = KEYS[1], {}, {}, ARGV
+for _, group in ipairs(redis.call('LRANGE', base .. 'ring', 0, -1)) do
+  listed[group] = (listed[group] or 0) + 1
+end
+if #groups == 0 then
+  groups = redis.call('LRANGE', base .. 'ring', 0, -1)
+  for _, key in ipairs(redis.call('KEYS', base .. 'g:*')) do
+    groups[#groups + 1] = string.sub(key, #base + 3, -9)
+  end
+end
+for _, group in ipairs(groups) do
+  local limit, in_flight = redis.call('HGET', base .. 'glimit', group), redis.call('HGET', base .. 'gactive', group)
+  local is_open = redis.call('EXISTS', base .. 'g:' .. group .. ':pending') == 1
+    and redis.call('SISMEMBER', base .. 'paused', group) == 0
+    and (not limit or tonumber(in_flight or '0') < tonumber(limit))
+  local may_wait = redis.call('ZSCORE', base .. 'resting', group)
+    or redis.call('ZSCORE', base .. 'schedule', redis.call('HGET', base .. 'gordered', group) or '')
+  local times = listed[group] or 0
+  if times > (is_open and 1 or 0) or (times == 0 and is_open and not may_wait) then
+    faults[#faults + 1] = (is_open and 'open ' or 'closed ') .. group .. ' is listed ' .. times .. ' times'
+  end
+end
+return faults
 """
 
 METRICS = {"metrics:completed", "metrics:failed", "metrics:dropped"}
@@ -149,6 +177,11 @@ class QueueSnapshot:
         if self.groups != self.waiting():
             found.append(f"the group index holds {self.groups}, but the lanes are {self.waiting()}")
         return found
+
+
+async def ring_faults(conn: emq.Connector, queue: str, only: Sequence[str] = ()) -> list[bytes]:
+    """Describe each lane that is missing from the ring, in it twice, or in it while empty, paused or at its limit."""
+    return await conn.command("EVAL", _RING_FAULTS, 1, Keyspace(queue).base, *only)
 
 
 async def find_inconsistencies(conn: emq.Connector, queue: str) -> list[str]:

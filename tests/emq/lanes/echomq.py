@@ -108,7 +108,7 @@ async def _check_key(conn: emq.Connector, queue: str, key: str, full: str) -> li
         return [
             f"the repeat {name} is {record}"
             for name, record in records.items()
-            if set(record) - {"group", "overlap", "last"} != {"every_ms", "template"}
+            if set(record) - {"group", "overlap", "last", "blocker"} != {"every_ms", "template"}
             or not re.fullmatch(rb"[1-9]\d*", record["every_ms"])
         ]
     if key == "paused":

@@ -6,15 +6,17 @@ Set ``EMQ_STEPS=200000`` for a long run, and ``EMQ_SEED`` for a different sequen
 from __future__ import annotations
 
 import os
+import shutil
 
 import pytest
 
 import emq
 from emq.keys import Keyspace
-from emq.scripts import folder
-from tests.emq.lanes.consistency import METRICS, find_inconsistencies, keys_of
+from emq.scripts import folder, script
+from tests.emq.lanes.consistency import METRICS, find_inconsistencies, keys_of, ring_faults
 from tests.emq.lanes.echomq import find_incompatibilities, ignored_keys
 from tests.emq.lanes.random_walk import RandomWalk
+from tests.support import releases
 
 STEPS = int(os.environ.get("EMQ_STEPS", "4000"))
 SEED = int(os.environ.get("EMQ_SEED", "6"))
@@ -24,6 +26,7 @@ EMQ_ONLY = {
     "gordered", "job:<id>:children", "flow:cancels", "row abandoned", "row told", "row after", "row due",
     "row dedup", "row untold", "row permit", "row lane_permit", "row strikes", "row excused", "row isolated",
     "row checkpoint", "row traceback", "row history", "row dead_at", "row uncounted", "row spent", "row lapses",
+    "deaths",
 }  # fmt: skip
 
 
@@ -37,6 +40,7 @@ async def test_random_operations_keep_the_queue_consistent_and_readable_by_echom
 
     while walk.steps < steps:
         await walk.step()
+        assert await ring_faults(real, queue) == [], f"after {walk.steps} steps of seed {SEED}"
         if walk.steps % 100 == 0:
             assert await find_inconsistencies(real, queue) == [], f"after {walk.steps} steps of seed {SEED}"
         if walk.steps % 500 == 0:
@@ -50,6 +54,35 @@ async def test_random_operations_keep_the_queue_consistent_and_readable_by_echom
 
     assert set(await keys_of(real, queue)) <= METRICS
     assert (await real.queue(queue).admin.counts()).completed > steps // 20
+
+
+@pytest.fixture
+def long_rings(tmp_path, monkeypatch):
+    """Make the scripts treat every ring as long, and stop after one search."""
+    budget = shutil.copytree(folder(), tmp_path / "lua") / "shared/search_budget.lua"
+    budget.write_text("local search_budget, SHORT_RING = 1, 0")
+    monkeypatch.setattr("emq.scripts.folder", lambda: tmp_path / "lua")
+    script.cache_clear()
+    yield
+    script.cache_clear()
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(max(120, STEPS // 100))
+@pytest.mark.parametrize("steps", [600, pytest.param(STEPS, marks=pytest.mark.thorough)])
+async def test_a_long_ring_stays_exact_beside_the_previous_release(
+    real: emq.Connector, own_real_server, queue: str, steps: int, long_rings
+) -> None:
+    releases.require()
+    async with releases.import_emq(releases.OLD).connect(own_real_server.url) as old:
+        walks = [RandomWalk(real, queue, SEED + 1), RandomWalk(old, queue, SEED + 2)]
+        for step in range(steps):
+            await walks[step % 3 == 0].step()
+            assert await ring_faults(real, queue) == [], f"after {step} steps of seed {SEED}"
+
+    assert await find_inconsistencies(real, queue) == []
+    await walks[0].wind_down()
+    assert set(await keys_of(real, queue)) <= METRICS
 
 
 @pytest.mark.slow
@@ -68,6 +101,7 @@ async def test_consistency_checkers_detect_injected_faults(real: emq.Connector, 
     ):
         await real.command(*fault)
         assert await find_inconsistencies(real, queue) != [], fault
+        assert bool(await ring_faults(real, queue)) == (fault[0] == "RPUSH")
         await real.command(*undo)
     for fault, undo in (
         (("ZADD", keys.dead, "5", ghost), ("ZREM", keys.dead, ghost)),

@@ -60,9 +60,11 @@ async def test_lane_sweep_unblocks_many_lanes_in_bounded_steps(jobs: emq.Queue) 
     for first, _ in lanes:
         await remove_as_echomq(jobs, first)
 
-    sweep = LaneSweep(jobs.conn, jobs.name)
+    sweep, ring = LaneSweep(jobs.conn, jobs.name), Keyspace(jobs.name).ring
+    await jobs.conn.command("RPUSH", ring, *range(10_000))
 
     assert [await sweep.page(b"") for _ in range(3)] == [(b"0", 20), (b"", 5), (b"", 0)]
+    await jobs.conn.command("LPOP", ring, 10_000)
     assert {claim.id for claim in await jobs.lanes.claim_any(99)} == {second for _, second in lanes}
 
 

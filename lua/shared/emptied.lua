@@ -1,0 +1,10 @@
+-- include: search_budget
+
+-- If a lane has lost its last job, remove it from the ring and from `groups`. That searches the ring.
+local function drop_lane_if_empty(base, group)
+  if redis.call('ZCARD', base .. 'g:' .. group .. ':pending') == 0 then
+    search_budget = search_budget - redis.call('LLEN', base .. 'ring')
+    redis.call('LREM', base .. 'ring', 0, group)
+    redis.pcall('SREM', base .. 'groups', group)
+  end
+end

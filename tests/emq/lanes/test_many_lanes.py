@@ -1,0 +1,157 @@
+"""With many lanes, a script call searches the ring only a few times, and empty lanes cost an operator nothing."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+
+import pytest
+
+import emq
+from emq.keys import Keyspace
+from emq.monitoring.metrics import of_queue
+from emq.monitoring.status import Status
+from emq.queue import lane_index
+from tests.emq.lanes.consistency import A, B, C, fill, groups, ids, ring_faults
+from tests.emq.lanes.intercept import count_of, intercept_scripts, read_info
+from tests.support.queue_scenes import Scenes
+from tests.support.servers import Kind
+from tests.support.waiting import running, until
+
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.parametrize("own_real_server", [Kind.VALKEY], indirect=True, ids=str),
+]
+
+LANES, MOST_SEARCHES = 100_000, 4
+
+
+async def lengthen_ring(queue: emq.Queue, busy: int = 250) -> list[str]:
+    """Give the ring 100,000 entries, and return those at its head. No claim reaches the rest, which have no jobs."""
+    await queue.lanes.enqueue_many([(group, emq.mint("JOB"), b"x") for group in groups(busy)])
+    pad = "for i = 1, ARGV[1] do redis.call('RPUSH', KEYS[1], 'PAD' .. i) end"
+    await queue.conn.command("EVAL", pad, 1, Keyspace(queue.name).ring, LANES - busy)
+    return groups(busy)
+
+
+async def count_searches(conn: emq.Connector) -> int:
+    info = await read_info(conn, "commandstats")
+    return count_of(info, "cmdstat_lpos") + count_of(info, "cmdstat_lrem")
+
+
+@pytest.mark.sampled(len(Scenes.COSTLY))
+@pytest.mark.parametrize("scene", Scenes.COSTLY)
+async def test_no_call_searches_the_ring_for_each_of_its_lanes(real, queue, monkeypatch, scene):
+    await lengthen_ring(real.queue(queue))
+    scenes, searches = Scenes(real.queue(queue), 9), Counter()
+
+    async def count(name, send):
+        before = await count_searches(real)
+        reply = await send()
+        searches[name] = max(searches[name], await count_searches(real) - before)
+        return reply
+
+    intercept_scripts(monkeypatch, count)
+    await getattr(scenes, scene)()
+
+    assert max(searches.values()) <= MOST_SEARCHES, searches
+    assert await ring_faults(real, queue, scenes.groups) == []
+
+
+@pytest.mark.parametrize("scene", ["retries_of_empty_lanes", "expired_leases", "releases", "vacated_places"])
+async def test_a_script_that_knows_whether_a_lane_is_in_the_ring_does_not_search(real, queue, scene):
+    await lengthen_ring(real.queue(queue))
+
+    await getattr(Scenes(real.queue(queue), 3), scene)()
+
+    assert await count_searches(real) == 0
+
+
+async def test_setting_the_same_limit_again_does_not_search(real, queue):
+    lanes = real.queue(queue).lanes
+    group, *_ = await lengthen_ring(real.queue(queue))
+    await lanes.limit(group, 1, ordered=True)
+    searches = await count_searches(real)
+
+    await lanes.limit(group, 1, ordered=True)
+    assert await count_searches(real) == searches
+
+    await lanes.limit(group, 1)
+    assert not await real.command("HEXISTS", Keyspace(queue).gordered, group)
+
+
+async def test_a_worker_promotes_all_due_retries_without_waiting_for_ticks(real, queue):
+    await lengthen_ring(real.queue(queue))
+    await Scenes(real.queue(queue), 9)._block(delay_ms=0)
+    await real.queue(queue).admin.pause()
+    options = emq.WorkerOptions(beat_ms=3_600_000)
+
+    async with running(emq.Worker(real.queue(queue), asyncio.sleep, options=options)) as worker:
+        await until(lambda: worker.stats.promoted == 9)
+
+
+async def test_rated_lanes_keep_their_turns_in_a_long_ring_and_their_limits(real, queue):
+    lanes, many = real.queue(queue).lanes, groups(300)
+    await lanes.enqueue_many([(group, emq.mint("JOB"), b"x") for group in many * 2])
+    for group in many[:50]:
+        await lanes.rate(group, 1, per_ms=600_000)
+    await lanes.limit(many[1], 1)
+    searches = await count_searches(real)
+
+    assert [claim.group for claim in await lanes.claim_batch(300)] == many
+    assert await ring_faults(real, queue) == []
+    assert not await real.command("EXISTS", Keyspace(queue).resting)
+    await real.command("DEL", Keyspace(queue).base + "taken:" + many[0])  # its period has passed
+
+    assert [claim.group for claim in await lanes.claim_batch(300)] == [many[0], *many[50:]]
+    assert await count_searches(real) == searches
+    assert await real.command("ZCARD", Keyspace(queue).resting) == 48
+
+
+async def test_a_low_priority_lane_that_is_listed_twice_does_not_stall_claims(real, queue):
+    lanes, low = real.queue(queue).lanes, emq.group("PRI", -1)
+    (id,) = await fill(lanes, low, 1)
+    await real.command("RPUSH", Keyspace(queue).ring, low)
+
+    claims, _ = await lanes.claim_any_and_look(1, first="priority")
+
+    assert [claim.id for claim in claims] == [id]
+
+
+@pytest.mark.parametrize("busy", [0, 1_200], ids=["empty queue", "more busy lanes than one call counts"])
+async def test_looking_at_a_queue_costs_the_same_whatever_its_empty_ordered_lanes(real, queue, busy):
+    jobs, keys, costs = real.queue(queue), Keyspace(queue), []
+    if busy:
+        await jobs.lanes.enqueue_many([(group, emq.mint("JOB"), b"x") for group in groups(busy)])
+    for empty in (1_500, 1_500, 6_000):  # the first round loads the scripts
+        names = [emq.group("ACC", number) for number in range(empty)]
+        await real.command("HSET", keys.glimit, *(word for name in names for word in (name, 1)))
+        await real.command("HSET", keys.gordered, *(word for name in names for word in (name, "")))
+        await real.command("CONFIG", "RESETSTAT")
+        await Status.read([jobs])
+        await of_queue(jobs)
+        await jobs.admin.browse("pending")
+        costs.append(count_of(await read_info(real, "stats"), "total_commands_processed"))
+        assert (await jobs.counts()).in_lanes == busy
+
+    assert costs[2] <= costs[1] + busy // 4  # the samples of the busy lanes vary
+    assert costs[2] < 200 + 10 * busy
+
+
+@pytest.mark.parametrize("busy", [0, 1_100])
+async def test_lanes_that_only_another_client_wrote_are_counted_in_slices(real, queue, monkeypatch, busy):
+    monkeypatch.setattr(lane_index, "NAMES_SLICE", 100)
+    jobs, keys, others = real.queue(queue), Keyspace(queue), [emq.group("ACC", n) for n in range(busy)]
+    lost = emq.group("PLR", 4)
+    await jobs.lanes.pause(A)
+    for group in (B, lost):
+        await jobs.lanes.limit(group, 1)
+    await fill(jobs.lanes, B, 2)
+    await jobs.lanes.claim()
+    await jobs.lanes.enqueue_many(zip([A, C, lost, *others], ids(busy + 3), [b""] * (busy + 3), strict=True))
+    await real.command("LREM", keys.ring, 0, lost)
+    await real.command("DEL", keys.groups)
+
+    assert (await jobs.counts()).in_lanes == busy + 4
+    assert await jobs.lanes.depths() == dict.fromkeys([A, B, C, lost, *others], 1)
+    assert (await jobs.lanes.groups())[: busy + 1] == [C, *others]
