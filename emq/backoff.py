@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable
 from typing import TypeAlias, TypeVar
 
 from .durations import Milliseconds, as_ms, last_backoff_ms, may_mean_seconds, warn_of_unit
-from .errors import EmqError, HandshakeRefused, Uncertain, Unreachable, reason_of
+from .errors import EmqError, HandshakeRefused, ServerRefused, Uncertain, Unreachable, reason_of
 from .results import Refused
 
 T = TypeVar("T")
@@ -127,27 +127,41 @@ OUTAGE_MAX_DELAY_MS = 2_000
 
 
 class Outage:
-    """Tracks a server outage across all of one worker's operations.
+    """Tracks the failures of one worker's operations.
+
+    If the server is unavailable, every operation fails, and that is reported as one outage. If the server refuses just
+    one operation, for example because it is full, that is reported separately, so that it hides no outage.
 
     Args:
         who: the worker's name in log messages.
-        log: receives one message when an outage begins and one when it ends.
+        log: receives one message when an outage or a refusal begins, and one when it ends.
     """
 
     def __init__(self, who: str, log: logging.Logger) -> None:
         self._name = who
         self._log = log
         self._failures: dict[str, int] = {}
+        self._refused: set[str] = set()
         self._backoff = exponential(OUTAGE_FIRST_DELAY_MS, OUTAGE_MAX_DELAY_MS)
 
     @property
     def lasts(self) -> bool:
-        """Whether any operation has failed and not succeeded since."""
-        return bool(self._failures)
+        """Whether any operation has found the server unavailable, and has not reached it since."""
+        return len(self._failures) > len(self._refused)
+
+    def is_failing(self, verb: str) -> bool:
+        """Return whether the operation ``verb`` has failed and not succeeded since."""
+        return verb in self._failures
 
     def failed(self, verb: str, error: Exception) -> float:
         """Record that the operation ``verb`` failed, and return the seconds to wait before retrying."""
-        if not self._failures:
+        is_refusal, had_outage = refuses_one_operation(error), self.lasts
+        is_new = verb not in self._refused if is_refusal else not had_outage
+        self._failures[verb] = self._failures.get(verb, 0) + 1
+        (self._refused.add if is_refusal else self._refused.discard)(verb)
+        if had_outage and not self.lasts:
+            self._log_recovery("the server is available")
+        if is_new:
             # An unexpected error is a bug, so log its traceback.
             is_unexpected = not isinstance(error, EmqError | OSError)
             self._log.warning(
@@ -158,15 +172,27 @@ class Outage:
                 exc_info=is_unexpected,
                 extra={"event_key": "emq.server.unavailable"},
             )
-        self._failures[verb] = self._failures.get(verb, 0) + 1
         return self._backoff(self._failures[verb]) / 1000
 
     def succeeded(self, verb: str) -> None:
         """Record that the operation ``verb`` succeeded."""
-        if self._failures.pop(verb, 0) and not self._failures:
-            self._log.info(
-                "%s: the server is available again", self._name, extra={"event_key": "emq.server.recovered"}
-            )
+        if not self._failures.pop(verb, 0):
+            return
+        if verb in self._refused:
+            self._refused.remove(verb)
+            self._log_recovery(f"{verb} works")
+        elif not self.lasts:
+            self._log_recovery("the server is available")
+
+    def _log_recovery(self, what: str) -> None:
+        self._log.info("%s: %s again", self._name, what, extra={"event_key": "emq.server.recovered"})
+
+
+def refuses_one_operation(error: Exception) -> bool:
+    """Return whether an error comes from a server that may well be serving other operations."""
+    if not isinstance(error, ServerRefused) or isinstance(error, Unreachable):
+        return False
+    return error.code == "OOM" or not Refused(error.code).transient
 
 
 async def until_reached(

@@ -32,6 +32,7 @@ class Retries(Outage):
     def __init__(self, queue: str, stopping: asyncio.Event) -> None:
         super().__init__(f"the worker of {queue}", log)
         self._stopping = stopping
+        self._ticks_since_attempt: dict[str, int] = {}
         self.connection_failures: int = 0
 
     def failed(self, verb: str, error: Exception) -> float:
@@ -41,13 +42,26 @@ class Retries(Outage):
 
     async def attempt(self, verb: str, request: Awaitable[T], fallback: T) -> T:
         """Return the result of a request. If it fails, return ``fallback`` once it is time to try again."""
+        self._ticks_since_attempt.pop(verb, None)
         try:
             result = await request
         except Exception as error:  # an error here must not stop the worker
             await self.pause(self.failed(verb, error))
+            self._ticks_since_attempt[verb] = 0
             return fallback
         self.succeeded(verb)
         return result
+
+    def on_tick(self) -> None:
+        """Note that the server has answered a tick, and forget the failed attempts that are no longer repeated.
+
+        For example, a worker that reconnects to a backlog does not wait for work again. Its outage has ended although
+        no wait has succeeded.
+        """
+        self._ticks_since_attempt = {verb: ticks + 1 for verb, ticks in self._ticks_since_attempt.items()}
+        for verb in [verb for verb, ticks in self._ticks_since_attempt.items() if ticks > 1]:
+            del self._ticks_since_attempt[verb]
+            self.succeeded(verb)
 
     async def pause(self, seconds: float) -> None:
         """Sleep, but only briefly once the worker is stopping."""

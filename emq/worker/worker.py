@@ -46,8 +46,7 @@ from .running.loop_guard import LoopGuard
 from .settling.completer import Completer
 from .settling.death_reporter import DeathReporter
 from .upkeep.declarer import Declarer
-from .upkeep.flow_delivery import FlowDelivery
-from .upkeep.hook_delivery import HookDelivery
+from .upkeep.delivery import Delivery
 from .upkeep.maintenance import Maintenance
 from .upkeep.permissions import check_permissions
 from .workload import Workload
@@ -137,18 +136,11 @@ class Worker:
         self._stopping = asyncio.Event()
         self._retries = Retries(queue.name, self._stopping)
         self._keeper = LeaseKeeper(conn.url, queue.name, self._options.lease_ms, wire=conn.wire)
-        self._flow_delivery = FlowDelivery(queue, self._retries)
         self._workload = self._read_workload(any_handler := batch if handler is None else handler)
-        self._hook_delivery = HookDelivery(queue, self._workload)
+        self._delivery = Delivery(queue, self._workload, self._retries)
         self._waiting = Waiting(queue, self._retries)
         self._maintenance = Maintenance(
-            queue,
-            self._options,
-            self._retries,
-            self._flow_delivery.wake,
-            self._hook_delivery.wake,
-            self._waiting,
-            self._on_repeats,
+            queue, self._options, self._retries, self._delivery, self._waiting, self._on_repeats
         )
         self._publisher = EventPublisher(queue.events, self._options.events)
         self._death_reporter = DeathReporter(queue, self._workload)
@@ -251,11 +243,7 @@ class Worker:
     @property
     def _has_progressed(self) -> bool:
         """Whether the worker has done anything that may add jobs to a queue that another worker has found empty."""
-        return (
-            bool(self._claimed_count)
-            or self._flow_delivery.has_delivered
-            or self._hook_delivery.has_delivered
-        )
+        return bool(self._claimed_count) or self._delivery.has_delivered
 
     async def run(self, *, until_empty: bool = False) -> None:
         """Process jobs until ``stop()`` is called.
@@ -312,14 +300,7 @@ class Worker:
             await asyncio.gather(*(watch(connect) for watch in watches), return_exceptions=True)
 
         self._keeper.start(guard, watch_from_keeper)
-        parts = (
-            self._declarer,
-            self._flow_delivery,
-            self._hook_delivery,
-            self._completer,
-            self._death_reporter,
-            self._publisher,
-        )
+        parts = (self._declarer, self._delivery, self._completer, self._death_reporter, self._publisher)
         watch = watch_cancellations(self._queue, self._dispatcher, self._has_claimed, self._options.lease_ms)
         upkeep = start_task(self._declarer.when_ready(self._maintenance.run))
         helpers = [upkeep, *(start_task(part.run()) for part in parts), start_task(watch)]
@@ -409,11 +390,11 @@ class Worker:
             if is_idle:
                 await self._death_reporter.drained()  # the application may enqueue a job in response
                 await self._maintenance.reap_now()
-                is_idle = await self._flow_delivery.deliver()
-                is_idle &= await self._hook_delivery.deliver()
+                is_idle = await self._delivery.deliver()
                 if self._outbox_relay is not None:
                     is_idle &= await self._outbox_relay.drain()
                 await self._maintenance.promote_now()
+                is_idle &= not self._maintenance.has_jobs_to_move
             if until_empty and await self._only_stuck_handlers_remain():
                 self.stop(grace_ms=0)
             elif isolation.in_progress():
@@ -467,7 +448,7 @@ class Worker:
 
     async def _promote_due_work(self) -> bool:
         """Promote due jobs after a wake token yielded no job to claim. Return whether any job became ready."""
-        self._flow_delivery.wake()
+        self._delivery.wake_flows()
         return await self._maintenance.promote_now()
 
     async def _claim(self, capacity: int) -> bool:

@@ -178,7 +178,7 @@ ADVICE = {
         "Check the server's persistence. Enqueue lost jobs again, and reapply pauses and lane settings."
     ),
     "emq.server.eviction_enabled": "Change the policy, and move any cache to another server.",
-    "emq.server.unavailable": "Restore the queue server. It is logged once per outage, and retries continue.",
+    "emq.server.unavailable": "Restore the queue server. It is logged once per outage or refused step.",
     "emq.server.unsupported": "Upgrade or reconfigure the server as the message says.",
     "emq.tasks.app_hidden": "Run `emq work MODULE:app`. Until then, jobs in its outbox stay unsent.",
     "emq.tasks.argument_changed": "Annotate the parameter with the type that callers pass.",

@@ -93,7 +93,7 @@ class Declarer:
 
     async def run(self) -> None:
         """Run until cancelled."""
-        self._loop = asyncio.get_running_loop()
+        self._loop, was_refused = asyncio.get_running_loop(), False
         while self._declarations is not None:
             self._is_due.clear()
             self._renews_schedules = self._schedules_match = True
@@ -108,13 +108,23 @@ class Declarer:
             except Exception as error:  # a full server must not keep a worker from draining it
                 if self._are_lost:
                     self._declarations.generation = ""
-                self._declarations.log.warning(
-                    "cannot update the schedules and limits of %s; retrying in %g s: %s",
-                    self._queue,
-                    SYNC_INTERVAL_S,
-                    error,
-                    extra={"event_key": "emq.declarations.sync_failed"},
-                )
+                if not was_refused:
+                    self._declarations.log.warning(
+                        "cannot update the schedules and limits of %s; retrying every %g s: %s",
+                        self._queue,
+                        SYNC_INTERVAL_S,
+                        error,
+                        extra={"event_key": "emq.declarations.sync_failed"},
+                    )
+                was_refused = True
+            else:
+                if was_refused:
+                    self._declarations.log.info(
+                        "the schedules and limits of %s are up to date again",
+                        self._queue,
+                        extra={"event_key": "emq.server.recovered"},
+                    )
+                was_refused = False
             self._retries.succeeded("declaring")
             self._known_failures, self._are_lost = failures, False
             self.ready.set()

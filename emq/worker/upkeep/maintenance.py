@@ -9,21 +9,26 @@ import random
 import time
 from collections.abc import Awaitable, Callable, Iterable
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
-from ...errors import NotSent, Uncertain
+from ...backoff import refuses_one_operation
 from ...keys import Keyspace
+from ...queue.core import MOVE_SLICE
 from ...queue.flow_sweep import sweep_page
 from ...queue.jobs import Queue
 from ...queue.lane_sweep import LaneSweep
 from ...queue.tick import Needs, read_needs
+from ...support.background import wait_at_most
 from ...support.clock import now
 from ..claiming.waiting import Waiting
 from ..options import WorkerOptions
 from ..retries import Retries
+from .delivery import Delivery
 
 if TYPE_CHECKING:
     from ...queue.repeats import Repeat
+
+T = TypeVar("T")
 
 BATCH_SIZE = 1_000
 
@@ -40,6 +45,8 @@ new payload, and a loss of data that was repaired between ticks."""
 CLOCK_INTERVAL_S = 30.0
 """How long ticks rely on the timer for the next repeat before one reads the server's clock again. That corrects the
 timer if the clocks have drifted apart, or if the server's clock has been set."""
+
+_CHECKING, _REAPING, _PROMOTING, _FIRING = "checking the queue", "reaping", "promoting", "firing repeats"
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -67,7 +74,7 @@ class _Sweep:
         self._next_at = time.monotonic() + self._interval_s
         try:
             self._cursor, problems = await self._page(self._cursor)
-        except Exception as error:  # a sweep is optional, and reaping and promotion already report outages
+        except Exception as error:  # a sweep is optional, and ticks already report outages
             log.debug(
                 "cannot check %s: %s", self._subject, error, extra={"event_key": "emq.flows.check_failed"}
             )
@@ -92,13 +99,14 @@ class Maintenance:
 
     A tick starts with one command that asks which steps are needed, and usually ends there.
 
+    Nothing waits for a step that has failed. An extra tick repeats it after a backoff, until it succeeds.
+
     Args:
         queue: the queue, with its repeats.
         options: ``beat_ms`` is the interval between ticks. It has 25% jitter, so that workers started together drift
             apart.
-        retries: logs outages, and waits before a retry.
-        wake_relay: called at each tick at which the queue's outboxes may have signals.
-        wake_hooks: called at each tick at which dead jobs wait for their hooks.
+        retries: logs failures, and says when to try again.
+        delivery: woken at each tick that may find signals or hooks to deliver.
         waiting: the claim loop's wait, which depends on the ticks.
         on_repeats: called with the queue's repeats when they may have changed.
     """
@@ -108,8 +116,7 @@ class Maintenance:
         queue: Queue,
         options: WorkerOptions,
         retries: Retries,
-        wake_relay: Callable[[], None],
-        wake_hooks: Callable[[], None],
+        delivery: Delivery,
         waiting: Waiting,
         on_repeats: Callable[[Iterable[Repeat]], None],
     ) -> None:
@@ -119,8 +126,7 @@ class Maintenance:
         self._repeats = queue.repeats
         self._tick_s = options.beat_ms / 1000
         self._retries = retries
-        self._wake_relay = wake_relay
-        self._wake_hooks = wake_hooks
+        self._delivery = delivery
         self._waiting = waiting
         self._on_repeats = on_repeats
         self._queue, keys = queue, Keyspace(queue.name)
@@ -130,7 +136,8 @@ class Maintenance:
         self._repeat_copies, self._next_copy_at = RepeatCopies(queue.conn, queue.name), -math.inf
         self._copied: tuple[object, int] | None = None
         self._copies_expire_at = -math.inf
-        self._extra_tick_at = math.inf
+        self._extra_tick_at = self._retry_at = math.inf
+        self._has_due_jobs = False
         interval_s = SWEEP_INTERVAL_TICKS * self._tick_s
         parents = partial(sweep_page, queue.conn, keys)
         self._sweeps = [
@@ -144,25 +151,30 @@ class Maintenance:
         self.reaped: int = 0
         self.promoted: int = 0
 
+    @property
+    def has_jobs_to_move(self) -> bool:
+        """Whether the latest promotion left due jobs, or a failure may have left due jobs or expired leases."""
+        return self._has_due_jobs or any(map(self._retries.is_failing, (_REAPING, _PROMOTING)))
+
     async def run(self) -> None:
         """Run until cancelled."""
         tick_at = -math.inf
         while True:
-            if time.monotonic() >= min(tick_at, self._extra_tick_at):
+            if time.monotonic() >= min(tick_at, self._extra_tick_at, self._retry_at):
                 if not await self._tick(is_first=tick_at == -math.inf):
                     continue
                 tick_at = time.monotonic() + self.tick_interval_s()
-            elif not await self._move_batch("promoting", self._promote()):
+            elif await self._promote() == MOVE_SLICE:
                 continue
             await self._sleep_until(tick_at)
 
     async def reap_now(self) -> None:
         """Requeue jobs with expired leases without waiting for the next tick."""
-        await self._retries.attempt("reaping", self._reap(), 0)
+        await self._attempt(_REAPING, self._reap())
 
     async def promote_now(self) -> bool:
         """Promote without waiting for the next tick. Return whether any job became ready."""
-        promoted_count = await self._retries.attempt("promoting", self._promote(), 0)
+        promoted_count = await self._promote()
         self._rescheduled.set()
         return promoted_count > 0
 
@@ -172,13 +184,19 @@ class Maintenance:
 
     async def _tick(self, is_first: bool) -> bool:
         """Do what the queue needs. Return false if this must be repeated at once."""
-        copies = time.monotonic() >= self._next_copy_at
-        needs = await self._read_needs(copies)
+        copies, is_failing = time.monotonic() >= self._next_copy_at, self._retries.is_failing
+        self._retry_at = math.inf
+        if (needs := await self._read_needs(copies)) is None:
+            self._due_at = self._extra_tick_at = math.inf  # the tick that reaches the server sets them again
+            self._awaited_until = -math.inf
+            return True
         if needs.signals:
-            self._wake_relay()
-        if needs.deaths:
-            self._wake_hooks()
-        is_done = not needs.reap or await self._move_batch("reaping", self._reap())
+            self._delivery.wake_flows()
+        if needs.deaths or is_failing(_CHECKING):
+            self._delivery.wake_hooks(has_records=needs.deaths > 0)
+        is_done = True
+        if needs.reap or is_failing(_REAPING):
+            is_done = await self._attempt(_REAPING, self._reap()) != BATCH_SIZE
         if needs.due_ms > 0:
             # Keep an earlier time, which a promotion may have learned since the server answered.
             self._due_at = min(self._due_at, time.monotonic() + (needs.due_ms + 1) / 1000)
@@ -187,37 +205,48 @@ class Maintenance:
             self._awaited_until = now() + min(needs.due_ms / 1000, CLOCK_INTERVAL_S)
         if copies and is_done:
             await self._copy_repeats(needs.repeats)
-        if needs.due_ms == 0:
-            is_done &= await self._move_batch("promoting", self._promote())
+        if needs.due_ms == 0 or is_failing(_PROMOTING) or is_failing(_FIRING):
+            await self._promote(is_tick=True)
         sweeps = self._sweeps + self._purges if needs.sweeps or is_first else self._purges
         return is_done and not sum([await sweep.step() for sweep in sweeps])
 
-    async def _read_needs(self, copies: bool) -> Needs:
-        needs, awaited_ms = None, self._awaited_ms if now() < self._awaited_until else b""
-        # Only a successful reap and promotion end an outage, so never skip them during one. They also report errors.
-        if not self._retries.lasts:
-            try:
-                needs = await read_needs(
-                    self._queue, waits=self._waiting.relies_on_ticks, copies=copies, awaited_ms=awaited_ms
-                )
-            except Exception as error:
-                self._retries.connection_failures += isinstance(error, NotSent | Uncertain)
-        self._waiting.on_tick(None if needs is None else bool(needs.claim))
-        return needs or Needs()
+    async def _read_needs(self, copies: bool) -> Needs | None:
+        """Return what the queue needs, or ``None`` if the server is unavailable."""
+        awaited_ms = self._awaited_ms if now() < self._awaited_until else b""
+        try:
+            needs = await read_needs(
+                self._queue, waits=self._waiting.relies_on_ticks, copies=copies, awaited_ms=awaited_ms
+            )
+        except Exception as error:  # an error here must not stop the worker
+            retry_s = self._retries.failed(_CHECKING, error)
+            self._waiting.on_tick(None)
+            if refuses_one_operation(error):
+                return Needs()
+            self._retry_at = time.monotonic() + retry_s
+            return None
+        self._retries.succeeded(_CHECKING)
+        self._retries.on_tick()
+        self._waiting.on_tick(bool(needs.claim))
+        return needs
 
-    async def _move_batch(self, verb: str, request: Awaitable[int]) -> bool:
-        """Return whether ``request`` moved every job that it should. A failure counts as a full batch."""
-        return await self._retries.attempt(verb, request, BATCH_SIZE) < BATCH_SIZE
+    async def _attempt(self, step: str, request: Awaitable[T]) -> T | None:
+        """Return the result of a step. If it fails, schedule a tick that repeats it, and return ``None`` at once."""
+        try:
+            result = await request
+        except Exception as error:  # an error here must not stop the worker
+            self._retry_at = min(self._retry_at, time.monotonic() + self._retries.failed(step, error))
+            return None
+        self._retries.succeeded(step)
+        return result
 
     async def _sleep_until(self, tick_at: float) -> None:
         """Sleep until the next tick or the next due job, whichever comes first."""
+        earliest = time.monotonic() + MIN_SLEEP_S
         while True:
             self._rescheduled.clear()
-            sleep_s = max(min(tick_at, self._extra_tick_at, self._due_at) - time.monotonic(), MIN_SLEEP_S)
-            try:
-                async with asyncio.timeout(sleep_s):
-                    await self._rescheduled.wait()
-            except TimeoutError:
+            wake_at = max(min(tick_at, self._extra_tick_at, self._retry_at, self._due_at), earliest)
+            await wait_at_most(wake_at - time.monotonic(), self._rescheduled)
+            if not self._rescheduled.is_set() or time.monotonic() >= wake_at:
                 return
 
     async def _copy_repeats(self, description: object) -> None:
@@ -233,7 +262,7 @@ class Maintenance:
     async def _sync_copies(self) -> bool:
         try:
             await self._repeat_copies.sync()
-        except Exception as error:  # reaping and promotion already report outages
+        except Exception as error:  # ticks already report outages
             log.debug(
                 "cannot copy or restore the repeats of %s: %s",
                 self._jobs.name,
@@ -256,17 +285,23 @@ class Maintenance:
             )
         return reaped_count
 
-    async def _promote(self) -> int:
-        """Promote due jobs and record the next due time. Return the number promoted."""
-        promoted_count, next_due_ms = await self._jobs.promote_and_look(BATCH_SIZE)
-        self.promoted += promoted_count
-        if next_due_ms == 0 and promoted_count < BATCH_SIZE and not await self._repeats.fire():
-            next_due_ms = None  # this worker cannot fire the due repeat; the next tick checks again
+    async def _promote(self, is_tick: bool = False) -> int:
+        """Promote a batch of due jobs, fire the due repeats, and record the next due time. Return the batch's size."""
+        request = self._jobs._promote_once()
+        # Without a reply, assume that a repeat is due.
+        promoted_count, _, job_ms, repeat_ms = await self._attempt(_PROMOTING, request) or [0, 0, -1, 0]
+        self.promoted, self._has_due_jobs = self.promoted + promoted_count, job_ms == 0
+        if repeat_ms != 0:
+            self._retries.succeeded(_FIRING)  # another worker has fired them
+        elif self._retries.is_failing(_FIRING) and not is_tick:
+            repeat_ms = -1  # only ticks try again, so that due jobs do not wait for each attempt
+        elif not await self._attempt(_FIRING, self._repeats.fire()):
+            repeat_ms = -1  # this worker cannot fire the due repeat; the next tick checks again
         # Copy the repeats again as soon as one may have fired, here or in another worker. If the server lost its data
         # before the next tick, the old copy would restore that occurrence, and it would run twice.
         if self._repeat_copies.take_due():
             self._copied, self._extra_tick_at = None, self._next_copy_at
         # Add 1 ms, because server time is in whole milliseconds, and waking slightly early would find no job due.
-        self._due_at = math.inf if next_due_ms is None else time.monotonic() + (next_due_ms + 1) / 1000
-        self._awaited_until = -math.inf
+        due_ms = min((ms + 1 for ms in (job_ms, repeat_ms) if ms >= 0), default=math.inf)
+        self._due_at, self._awaited_until = time.monotonic() + due_ms / 1000, -math.inf
         return promoted_count

@@ -78,13 +78,13 @@ async def test_worker_does_not_poll_for_a_distant_job(
     jobs: emq.Jobs, worker: emq.Worker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     promote_calls: list[int] = []
-    promote = emq.Jobs.promote_and_look
+    promote = emq.Jobs._promote_once
 
-    async def recording_promote(self: emq.Jobs, limit: int = 100) -> tuple[int, int | None]:
+    async def recording_promote(self: emq.Jobs, limit: int = 100) -> list[int]:
         promote_calls.append(limit)
         return await promote(self, limit)
 
-    monkeypatch.setattr("emq.queue.base.QueueBase.promote_and_look", recording_promote)
+    monkeypatch.setattr("emq.queue.base.QueueBase._promote_once", recording_promote)
     await jobs.enqueue_in(emq.mint("JOB"), b"", 3_600_000)
 
     async with running(worker):

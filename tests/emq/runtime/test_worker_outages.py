@@ -85,7 +85,7 @@ async def test_outage_and_recovery_are_each_logged_once(
         await until_idle(worker)
 
         await proxy.stop()
-        await until(lambda: failures(worker, "claiming") >= 3 and failures(worker, "reaping") >= 3)
+        await until(lambda: min(failures(worker, "claiming"), failures(worker, "checking the queue")) >= 3)
         await proxy.start()
         await enqueue_with_retries(emq.Jobs(conn, queue), [emq.mint("JOB")])
         await until(lambda: worker.stats.completed == 1)
