@@ -37,7 +37,7 @@ class History:
 
     Attributes:
         reasons: why each dead job was dead-lettered.
-        marked: the dead jobs that were marked as started on the server; ``None`` if some workers write no marks.
+        marked: the dead jobs that were marked as started on the server.
         attempts, rerun_interrupted: the workers' options.
         rated_queue: the queue that has a rate limit, if any.
         leases_expired: whether anything happened that lets leases expire, such as a crash.
@@ -50,7 +50,7 @@ class History:
     runs: list[Run]
     concurrency: int
     reasons: dict[str, str]
-    marked: set[str] | None
+    marked: set[str]
     attempts: int
     rerun_interrupted: bool
     leases_expired: bool
@@ -105,8 +105,6 @@ def no_healthy_job_is_dead(history: History) -> Iterator[str]:
 
 
 def no_unstarted_job_is_dead(history: History) -> Iterator[str]:
-    if history.marked is None:
-        return
     for id, reason in history.reasons.items():
         job = history.jobs[id]
         is_interrupted = reason in (INTERRUPTED_REASON, LEASE_EXPIRED_REASON)

@@ -40,7 +40,7 @@ class Round:
         restarts: the load lasts for this many restarts.
         abrupt: restart with SIGKILL, and before every other restart disconnect the workers for longer than a lease.
         healthy: every job succeeds, and none is cancelled.
-        mixed: the single process runs the previous release of emq, which does not mark starts.
+        mixed: the single process runs the previous release of emq.
     """
 
     seed: int
@@ -123,7 +123,7 @@ async def play(plan: Round, url: str, folder: Path, *, soak: ServerProcess | Non
         runs,
         plan.concurrency,
         reasons,
-        None if plan.mixed else marked,
+        marked,
         plan.attempts,
         plan.rerun_interrupted,
         leases_expired=plan.abrupt or not plan.healthy or any(service.overruns for service in services),
