@@ -8,7 +8,6 @@ from datetime import timedelta
 
 import pytest
 
-from bench.growth.game import PENDING_WORK_CHECKS
 from bench.population import Population, populate
 from codemojex import audit
 from codemojex.monitoring.queries import backlog
@@ -61,6 +60,12 @@ from tests.play.makers import (
 )
 
 STRANGER = 5_000_000_999
+
+# The audit checks that look at pending work, such as guesses that are not yet queued or scored.
+PENDING_WORK_CHECKS = {
+    "not_queued_in_time", "not_scored_in_time", "scored_without_a_notice", "not_told_in_time", "waits_for_nobody",
+    "two_games_in_a_room", "not_settled_in_time",
+}  # fmt: skip
 
 
 async def _bot(table):
