@@ -31,7 +31,7 @@ class OwnInput:
         self, player_id: int, game: StoredGame, hinted_symbols: Collection[str], before: datetime
     ) -> bool:
         """Return whether the player has supplied enough symbols for their draft to equal the game's secret."""
-        texts = self.texts(player_id, before)
+        texts = [text for at, text in self._inputs[player_id] if game.opened_at <= at <= before]
         keys = {tap.key for tap in map(read_tap, texts) if tap is not None and tap.game_id == game.id}
         tapped_symbols = [symbol for index, symbol in enumerate(game.keyboard) if index in keys]
         missing_symbols = set(game.secret).difference(tapped_symbols, hinted_symbols)
