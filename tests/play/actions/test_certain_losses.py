@@ -11,12 +11,14 @@ from datetime import timedelta
 import pytest
 from sqlalchemy import select
 
+from codemojex.coach.replies import compute_reply
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.game.rating import INITIAL_RATING, Attempt, Puzzle, compute_rating_change
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.actions import coach, daily, endings, friend_rooms, games, guesses, hints, records
 from codemojex.play.actions.games import IfRunning
+from codemojex.play.aids import coaching
 from codemojex.play.context import Actor
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.people.players import Person
@@ -52,7 +54,7 @@ class Table:
         self.misses = (code for code in codes if code != self.game.secret)
 
     async def act(self, actor, action, *args, **kwargs):
-        """Run an action, which the game may refuse, and then do the work of the worker and the sweeper."""
+        """Run an action, which the game may refuse, and then do the work of the workers and the sweeper."""
         with suppress(GameRefused, GuessRefused):
             await self.runner.run(actor, action, *args, **kwargs)
         await self.wait(timedelta(seconds=1))
@@ -65,6 +67,10 @@ class Table:
             waiting = select(schema.guesses.c.id).where(schema.guesses.c.scored_at.is_(None))
             if ids := list(tx.scalars(waiting)):
                 scores.score(tx, ids, now, mint, "UTC")
+            for job in coaching.pending_jobs(tx, 10):
+                coaching.answer(
+                    tx, job.id, compute_reply(coaching.find_question(tx, job.id), job.id), mint, now
+                )
             if due := sweep.games_to_settle(tx, now, tz="UTC"):
                 settlement.settle_all(tx, due, now, mint, tz="UTC")
 
