@@ -146,7 +146,7 @@ class Arguments:
         if not self._has_warned:
             self._has_warned = True
             log.warning(
-                "%s changes in transit: %s. Annotate the exact type, or refuse such calls with strict=True",
+                "%s changes in transit: %s, or refuse such calls with strict=True",
                 subject,
                 change,
                 extra={"event_key": "emq.tasks.argument_changed"},

@@ -7,17 +7,17 @@ import math
 import re
 import reprlib
 from collections.abc import Callable
-from dataclasses import fields, is_dataclass
-from datetime import datetime
+from dataclasses import is_dataclass
+from functools import cached_property, partial
 from json.encoder import encode_basestring
 from types import NoneType, UnionType
-from typing import Any, Union, get_args, get_origin
+from typing import Any, Union, cast, get_args, get_origin
 
 from ..errors import MalformedArgument
 from ..support.interrupts import reraise_if_interrupt
-from .conversions import check_conversion
+from .conversions import check_conversion, describe_changed_field, equal
 from .orm_rows import row_advice
-from .standard_types import JSON_TYPES, DecodedSequence, Reader, UnsupportedType, reader, to_json
+from .standard_types import JSON_TYPES, Reader, UnsupportedType, reader, to_json
 
 dumps: Callable[[object], str] = json.JSONEncoder(
     default=to_json, ensure_ascii=False, allow_nan=False, separators=(",", ":")
@@ -35,7 +35,7 @@ class Codec:
         annotation: the type of the values.
         subject: what the values are, for error messages.
         on_change: if given, values of built-in types may be converted in transit. It receives the subject and a
-            description of each conversion that the annotation does not imply. Without it, values must round-trip.
+            description of each change that the annotation does not imply. Without it, values must round-trip.
         lazy: use the built-in form, and examine a dataclass only when a value contains one.
 
     Raises:
@@ -50,11 +50,17 @@ class Codec:
         *,
         lazy: bool = False,
     ) -> None:
+        self._annotation = annotation
         self._subject = subject
         self._on_change = on_change
         self._dump: Callable[[object], object] | None = None
+        self._has_dataclass = self._has_aliases = False
         try:
-            self.reader: Reader = reader(annotation, lazy=True) if lazy else self._choose_reader(annotation)
+            self.reader: Reader = (
+                reader(annotation, self._constructor_of, lazy=True)
+                if lazy
+                else self._choose_reader(annotation)
+            )
         except (UnsupportedType, NameError) as error:
             raise MalformedArgument(
                 f"{subject} has the unsupported type {annotation!r:.80}: {row_advice(annotation) or error}"
@@ -63,7 +69,7 @@ class Codec:
 
     def _choose_reader(self, annotation: Any) -> Reader:
         try:
-            return reader(annotation)
+            return reader(annotation, self._constructor_of)
         except UnsupportedType as unsupported:
             try:
                 from .pydantic_types import PydanticType
@@ -73,6 +79,32 @@ class Codec:
         self._dump = pydantic_type.dump
         self._on_change = None  # custom serializers can lose data in any way, as `SecretStr` does
         return Reader(JSON_TYPES, pydantic_type.read)
+
+    def _constructor_of(self, kind: Any) -> Callable[..., object]:
+        """Return the class itself, unless its ``__init__`` is that of a pydantic dataclass."""
+        self._has_dataclass |= is_dataclass(kind)
+        if "__pydantic_validator__" not in next(
+            vars(base) for base in kind.__mro__ if "__init__" in vars(base)
+        ):
+            return cast("Callable[..., object]", kind)
+        from .pydantic_types import constructor_of
+
+        return constructor_of(kind, partial(setattr, self, "_has_aliases", True))
+
+    @cached_property
+    def _previous_reader(self) -> Reader:
+        """The reader of emq 0.9.0, which passes the names of aliased fields to the class's own constructor."""
+        return reader(self._annotation, lazy=True)
+
+    def _require_previous_release_can_read(self, value: object, text: str) -> None:
+        """Refuse a value with aliases that emq 0.9.0 refused, because a worker of that release may get the job."""
+        cure = "give each dataclass that has aliases the config validate_by_name=True"
+        try:
+            decoded_value = self._previous_reader(json.loads(text))
+        except ValueError as error:
+            raise ValueError(f"{error}; {cure}") from error
+        if self._on_change is None and not equal(value, decoded_value):
+            raise ValueError(f"it could arrive as {_short_repr(decoded_value)}; {cure}")
 
     def encode(self, value: object) -> str:
         """Return ``value`` as JSON text, after checking that it can be decoded.
@@ -100,8 +132,10 @@ class Codec:
             text = dumps(value if self._dump is None else self._dump(value))
             text.encode()  # raises an error if the text contains a lone surrogate
             decoded_value = self.reader(json.loads(text))
+            if self._has_aliases:
+                self._require_previous_release_can_read(value, text)
             try:
-                if _equal(value, decoded_value):
+                if equal(value, decoded_value):
                     return text
             except Exception as error:  # a custom __eq__ failed, or the value is too deep to compare
                 reraise_if_interrupt(error)
@@ -109,7 +143,12 @@ class Codec:
                     raise
             if self._on_change is not None:
                 # Parse again, because a dataclass may have modified what it was given.
-                if change := check_conversion(value, json.loads(text), self.reader):
+                json_value = json.loads(text)
+                if change := check_conversion(value, json_value, self.reader):
+                    self._on_change(self._subject, f"{change}. Annotate the exact type")
+                elif self._has_dataclass and (
+                    change := describe_changed_field(value, json_value, self.reader, decoded_value)
+                ):
                     self._on_change(self._subject, change)
                 return text
         except TypeError as error:
@@ -131,39 +170,6 @@ def _scalar_types(annotation: Any) -> frozenset[type]:
     members = get_args(annotation) if get_origin(annotation) in (Union, UnionType) else (annotation,)
     is_scalar = all(type(member) is type and member in _SCALAR_TYPES for member in members)
     return frozenset(members if is_scalar else ())
-
-
-def _equal(sent_value: Any, decoded_value: Any) -> bool:
-    """Compare by content, because ``==`` gives both false positives and false negatives.
-
-    ``==`` skips dataclass fields with ``compare=False``. It also reports a difference for ``eq=False``, and for two
-    representations of the same instant during the hour that repeats when daylight saving time ends.
-    """
-    kind = type(decoded_value)
-    if kind in (list, tuple, DecodedSequence):
-        is_comparable = isinstance(sent_value, (list, tuple) if kind is DecodedSequence else kind)
-        return (
-            is_comparable
-            and len(sent_value) == len(decoded_value)
-            and all(map(_equal, sent_value, decoded_value))
-        )
-    if kind is dict:
-        is_comparable = isinstance(sent_value, dict) and sent_value.keys() == decoded_value.keys()
-        return is_comparable and all(_equal(sent_value[key], value) for key, value in decoded_value.items())
-    if kind is datetime and isinstance(sent_value, datetime) and sent_value.tzinfo and decoded_value.tzinfo:
-        return not sent_value - decoded_value
-    if kind is type(sent_value) and is_dataclass(kind):
-        names = [field.name for field in fields(kind) if field.init or field.compare]
-        return all(
-            _equal(getattr(sent_value, name, None), getattr(decoded_value, name, None)) for name in names
-        )
-    if sent_value == decoded_value:
-        return True
-    is_model = kind is type(sent_value) and hasattr(kind, "__pydantic_private__")
-    return is_model and _equal(
-        [dict(sent_value), sent_value.__pydantic_private__],
-        [dict(decoded_value), decoded_value.__pydantic_private__],
-    )
 
 
 def _short_repr(value: object) -> str:

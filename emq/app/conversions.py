@@ -1,11 +1,49 @@
-"""Decides whether an argument that does not round-trip is merely converted, or would be corrupted."""
+"""Decides whether a value arrives equal, is merely converted, changes, or would be corrupted."""
 
 from __future__ import annotations
 
+import copy
+from collections.abc import Iterator
+from dataclasses import fields, is_dataclass
+from datetime import datetime
 from enum import Enum
 from typing import Any
 
-from .standard_types import ANY_READER, JSON_TYPES, KEYS, Reader, to_json
+from ..support.interrupts import reraise_if_interrupt
+from .standard_types import ANY_READER, JSON_TYPES, KEYS, DecodedSequence, Reader, to_json
+
+
+def equal(sent_value: Any, decoded_value: Any) -> bool:
+    """Compare by content, because ``==`` gives both false positives and false negatives.
+
+    ``==`` skips dataclass fields with ``compare=False``. It also reports a difference for ``eq=False``, and for two
+    representations of the same instant during the hour that repeats when daylight saving time ends.
+    """
+    kind = type(decoded_value)
+    if kind in (list, tuple, DecodedSequence):
+        is_comparable = isinstance(sent_value, (list, tuple) if kind is DecodedSequence else kind)
+        return (
+            is_comparable
+            and len(sent_value) == len(decoded_value)
+            and all(map(equal, sent_value, decoded_value))
+        )
+    if kind is dict:
+        is_comparable = isinstance(sent_value, dict) and sent_value.keys() == decoded_value.keys()
+        return is_comparable and all(equal(sent_value[key], value) for key, value in decoded_value.items())
+    if kind is datetime and isinstance(sent_value, datetime) and sent_value.tzinfo and decoded_value.tzinfo:
+        return not sent_value - decoded_value
+    if kind is type(sent_value) and is_dataclass(kind):
+        names = [field.name for field in fields(kind) if field.init or field.compare]
+        return all(
+            equal(getattr(sent_value, name, None), getattr(decoded_value, name, None)) for name in names
+        )
+    if sent_value == decoded_value:
+        return True
+    is_model = kind is type(sent_value) and hasattr(kind, "__pydantic_private__")
+    return is_model and equal(
+        [dict(sent_value), sent_value.__pydantic_private__],
+        [dict(decoded_value), decoded_value.__pydantic_private__],
+    )
 
 
 def check_conversion(value: object, json_value: object, reader: Reader) -> str | None:
@@ -49,3 +87,64 @@ def check_conversion(value: object, json_value: object, reader: Reader) -> str |
                 zip(members.values(), json_part.values(), map(reader.part, json_part), strict=True)
             )
     return change
+
+
+def describe_changed_field(
+    value: object, json_value: object, reader: Reader, decoded_value: object
+) -> str | None:
+    """Describe a dataclass's field that is set to another value on arrival, with the cure, or return ``None``.
+
+    Like `check_conversion`, it names no values. It never raises, because such an argument is still sent.
+    """
+    try:
+        return next(_changed_fields(value, json_value, reader, decoded_value, None), None)
+    except Exception as error:  # the value is too deep to compare
+        reraise_if_interrupt(error)
+        return None
+
+
+def _changed_fields(
+    sent: Any, json_part: Any, reader: Reader, arrived: Any, change: str | None
+) -> Iterator[str]:
+    """Walk the sent and the decoded value together. ``change`` describes the innermost field that holds them."""
+    if sent is arrived or (type(sent) is type(arrived) is str and sent == arrived):
+        return
+    if is_dataclass(sent) and is_dataclass(arrived):
+        for field in fields(sent):
+            name, subject = field.name, f"{type(sent).__name__}.{field.name} arrives with another value"
+            sent_field, arrived_field = getattr(sent, name, None), getattr(arrived, name, None)
+            if field.init:
+                change = (
+                    f"{subject}, because __post_init__ and validators run again. Make them safe to repeat"
+                )
+                yield from _changed_fields(
+                    sent_field, json_part[name], reader.part(name), arrived_field, change
+                )
+            elif field.compare and _differs(sent_field, arrived_field):
+                yield f"{subject}, because a field with init=False is not sent. Remove init=False"
+        return
+    if isinstance(sent, dict) and is_dataclass(arrived):  # the sender has not run its constructor
+        arrived, change = {name: getattr(arrived, name, None) for name in json_part}, None
+    if isinstance(sent, dict) and isinstance(arrived, dict) and arrived.keys() == json_part.keys():
+        for sent_item, (key, json_item) in zip(sent.values(), json_part.items(), strict=True):
+            yield from _changed_fields(sent_item, json_item, reader.part(key), arrived[key], change)
+        return
+    if isinstance(sent, list | tuple | set | frozenset):
+        is_aligned = isinstance(arrived, list | tuple) and len(arrived) == len(sent)
+        for index, (sent_item, json_item) in enumerate(zip(sent, json_part, strict=True)):
+            item_reader = reader.part(index)
+            item = arrived[index] if is_aligned else item_reader(copy.deepcopy(json_item))
+            yield from _changed_fields(sent_item, json_item, item_reader, item, change)
+        if is_aligned:
+            return
+    if change and _differs(sent, arrived) and _differs(reader(json_part), arrived):
+        yield change
+
+
+def _differs(expected: object, arrived: object) -> bool:
+    """Return whether two values are known to differ. A NaN that arrives as a NaN does not."""
+    try:
+        return not equal(expected, arrived) and (expected == expected or arrived == arrived)
+    except Exception as error:  # a custom __eq__ failed, or the field refers back to its owner
+        reraise_if_interrupt(error)
+        return False

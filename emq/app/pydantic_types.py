@@ -1,13 +1,16 @@
-"""JSON conversion with pydantic, for types that `standard_types` does not support. Imported only when needed."""
+"""JSON conversion for the types that need pydantic. Imported only when needed."""
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import cached_property
 from types import GenericAlias
 from typing import Any
 
-from pydantic import ConfigDict, PydanticUserError, TypeAdapter, ValidationError
-from pydantic_core import to_json
+from pydantic import AliasChoices, AliasPath, ConfigDict, PydanticUserError, TypeAdapter, ValidationError
+from pydantic_core import ArgsKwargs, to_json
 
+from ..support.interrupts import reraise_if_interrupt
 from .standard_types import UnsupportedType
 
 _CONFIG = ConfigDict(ser_json_bytes="base64", val_json_bytes="base64")  # as in `standard_types`
@@ -45,3 +48,65 @@ class PydanticType:
             first_error = error.errors(include_url=False, include_input=False)[0]
             field = ".".join(map(str, first_error["loc"][1:]))
             raise ValueError(f"{field}: {first_error['msg']}" if field else first_error["msg"]) from None
+
+
+def constructor_of(kind: Any, on_aliases: Callable[[], None]) -> Callable[..., object]:
+    """Return a function that builds a pydantic dataclass from its fields, passed by name.
+
+    Args:
+        on_aliases: called whenever that function builds a class with aliases.
+    """
+    constructor = _ConstructorByName(kind, on_aliases)
+    return kind if kind.__pydantic_complete__ and not constructor.aliases else constructor
+
+
+class _ConstructorByName:
+    """Replaces the constructor of a pydantic dataclass, which ignores the name of a field that has an alias."""
+
+    def __init__(self, kind: Any, on_aliases: Callable[[], None]) -> None:
+        self._kind = kind
+        self._on_aliases = on_aliases
+
+    def __call__(self, /, **values: object) -> object:
+        kind = self._kind
+        validate = kind.__pydantic_validator__.validate_python  # this also completes a deferred class
+        if not self.aliases:
+            return kind(**values)
+        self._on_aliases()
+        try:
+            # Aliases stay on, because a validator may rename the fields to them, unless one is another field's name.
+            by_alias = not any(
+                key != name and key in values for name, keys in self.aliases.items() for key in keys
+            )
+            given = {name: value for name, value in values.items() if not self._is_default(name, value)}
+            instance = kind.__new__(kind)
+            validate(ArgsKwargs((), given), self_instance=instance, by_alias=by_alias, by_name=True)
+        except Exception as error:
+            # Earlier releases ran such a job without validating its aliased fields, so it must still run.
+            reraise_if_interrupt(error)
+            return kind(**values)
+        return instance
+
+    @cached_property
+    def aliases(self) -> dict[str, list[object]]:
+        """The keys under which the class looks for each field that has an alias."""
+        # pydantic 2.11 does not record generated aliases in a dataclass's fields.
+        is_generated = self._kind.__pydantic_config__.get("alias_generator") is not None
+        return {
+            name: _first_keys(field.validation_alias)
+            for name, field in self._kind.__pydantic_fields__.items()
+            if is_generated or field.validation_alias is not None
+        }
+
+    def _is_default(self, name: str, value: object) -> bool:
+        """Return whether an aliased field can be left to its default, which need not pass the field's validation."""
+        if name not in self.aliases:
+            return False
+        field = self._kind.__pydantic_fields__[name]
+        default = field.default_factory() if field.default_factory in (list, dict, set) else field.default
+        return type(value) is type(default) and value == default and repr(value) == repr(default)
+
+
+def _first_keys(alias: str | AliasPath | AliasChoices | None) -> list[object]:
+    choices = alias.choices if isinstance(alias, AliasChoices) else [alias]
+    return [choice.path[0] if isinstance(choice, AliasPath) else choice for choice in choices]

@@ -137,36 +137,51 @@ _COLLECTIONS: dict[object, Callable[[list[Any]], object]] = {
 }
 
 
-def reader(annotation: Any, *, lazy: bool = False) -> Reader:
-    """Return the reader for ``annotation``. With ``lazy``, a dataclass is examined only when one is read.
+class _Scope(NamedTuple):
+    """What the readers within one annotation share.
+
+    Attributes:
+        records: the dataclasses and TypedDicts seen so far, because they may be recursive. A lazy reader has ``None``.
+    """
+
+    records: dict[type, Parameters] | None
+    constructor_of: Callable[[Any], Callable[..., object]]
+
+
+def reader(
+    annotation: Any,
+    constructor_of: Callable[[Any], Callable[..., object]] = lambda kind: kind,
+    *,
+    lazy: bool = False,
+) -> Reader:
+    """Return the reader for ``annotation``.
+
+    Args:
+        constructor_of: returns the function that builds a dataclass or TypedDict from its fields, passed by name.
+        lazy: examine a dataclass only when one is read.
 
     Raises:
         UnsupportedType: it contains a type that this module does not know, or a union that is ambiguous in JSON.
     """
-    return _reader(annotation, None if lazy else {})
+    return _reader(annotation, _Scope(None if lazy else {}, constructor_of))
 
 
-def _reader(annotation: Any, records: dict[type, Parameters] | None) -> Reader:
-    """Build the reader for an annotation.
-
-    ``records`` holds the dataclasses and TypedDicts seen so far, because they may be recursive. It is ``None`` for a
-    lazy reader.
-    """
+def _reader(annotation: Any, scope: _Scope) -> Reader:
     annotation = getattr(annotation, "__supertype__", annotation)  # NewType
     type_args = get_args(annotation)
     origin = get_origin(annotation) or annotation
     if origin is typing.Annotated:
-        return _reader(type_args[0], records)
+        return _reader(type_args[0], scope)
     if origin in _SCALARS:
         return _SCALARS[origin]
     if origin in (typing.Union, types.UnionType):
-        return _union_reader([_reader(element, records) for element in type_args])
+        return _union_reader([_reader(element, scope) for element in type_args])
     if origin is typing.Literal or isinstance(annotation, EnumType):
         return _choice_reader(list(type_args or annotation))
     if origin in _COLLECTIONS or (origin is tuple and (not type_args or type_args[1:] == (...,))):
         make_collection, item_reader = (
             _COLLECTIONS.get(origin, tuple),
-            _reader(type_args[0] if type_args else Any, records),
+            _reader(type_args[0] if type_args else Any, scope),
         )
         return Reader(
             [list],
@@ -174,10 +189,10 @@ def _reader(annotation: Any, records: dict[type, Parameters] | None) -> Reader:
             lambda _: item_reader,
         )
     if origin is tuple:
-        return _tuple_reader([_reader(element, records) for element in type_args])
+        return _tuple_reader([_reader(element, scope) for element in type_args])
     if origin in (dict, abc.Mapping) and (not type_args or type_args[0] is str):
         key_reader, value_reader = (
-            (_SCALARS[str], _reader(type_args[1], records)) if type_args else (ANY_READER, ANY_READER)
+            (_SCALARS[str], _reader(type_args[1], scope)) if type_args else (ANY_READER, ANY_READER)
         )
         return Reader(
             [dict],
@@ -185,16 +200,17 @@ def _reader(annotation: Any, records: dict[type, Parameters] | None) -> Reader:
             lambda name: key_reader if name is KEYS else value_reader,
         )
     if isinstance(annotation, type) and (is_dataclass(annotation) or typing.is_typeddict(annotation)):
-        return _lazy_record_reader(annotation) if records is None else _record_reader(annotation, records)
+        return (_lazy_record_reader if scope.records is None else _record_reader)(annotation, scope)
     raise UnsupportedType(f"{annotation!r:.80} has no built-in JSON form")
 
 
-def _lazy_record_reader(kind: Any) -> Reader:
-    record = cache(lambda: _record_reader(kind, {}, lazy=True))
+def _lazy_record_reader(kind: Any, scope: _Scope) -> Reader:
+    record = cache(lambda: _record_reader(kind, scope))
     return Reader([dict], lambda json_object: record().read(json_object), lambda name: record().part(name))
 
 
-def _record_reader(kind: Any, records: dict[type, Parameters], *, lazy: bool = False) -> Reader:
+def _record_reader(kind: Any, scope: _Scope) -> Reader:
+    records = {} if scope.records is None else scope.records
     if kind not in records:
         hints = get_type_hints(kind)
         if is_dataclass(kind):
@@ -213,11 +229,11 @@ def _record_reader(kind: Any, records: dict[type, Parameters], *, lazy: bool = F
             required_names |= {name for name in qualifiers if qualifiers[name] is typing.Required}
         readers: dict[str, Reader] = {}
         records[kind] = Parameters(readers, frozenset(required_names))
-        readers.update({name: _reader(hint, None if lazy else records) for name, hint in hints.items()})
-    parameters = records[kind]
+        readers.update({name: _reader(hint, scope) for name, hint in hints.items()})
+    parameters, construct = records[kind], scope.constructor_of(kind)
     return Reader(
         [dict],
-        lambda json_object: kind(**parameters.read(json_object)),
+        lambda json_object: construct(**parameters.read(json_object)),
         lambda name: _SCALARS[str] if name is KEYS else parameters.readers[name],
     )
 

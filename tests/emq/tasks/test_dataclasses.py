@@ -1,0 +1,268 @@
+"""A dataclass or model arrives equal, or its enqueue warns, or it is refused as the previous release refused it."""
+
+import dataclasses
+import itertools
+import json
+import random
+from collections import Counter
+from dataclasses import dataclass, field, make_dataclass
+from decimal import Decimal
+from typing import Annotated, Any
+
+import pydantic
+import pytest
+from pydantic import AfterValidator, AliasChoices, AliasPath, ConfigDict, Field
+from pydantic.alias_generators import to_camel
+from pydantic_core import ArgsKwargs
+
+import emq
+from emq.errors import MalformedArgument
+from tests.support.log_events import records
+from tests.support.releases import OLD, import_emq, require
+
+WARNING = "emq.tasks.argument_changed"
+CAMEL = ConfigDict(alias_generator=to_camel)
+serial_numbers = itertools.count()
+
+
+def echo(annotation, release=emq, **options):
+    def function(value): ...
+
+    function.__annotations__ = {"value": annotation}
+    return release.task(**options)(function)
+
+
+def decode(task, payload):
+    return task.parameters.read(json.loads(payload)["arguments"])["value"]
+
+
+def send(annotation, value):
+    task = echo(annotation)
+    task.payload(value)  # a task warns only once
+    return decode(task, task.payload(value))
+
+
+@pydantic.dataclasses.dataclass(config=CAMEL)
+class Purge:
+    user_id: int = 0
+    dry_run: bool = False
+    reason_text: Annotated[str, Field(min_length=1)] = ""  # pydantic does not validate a default
+
+
+class NightlyPurge(Purge):
+    pass
+
+
+@pydantic.dataclasses.dataclass(config=ConfigDict(strict=True), frozen=True, slots=True)
+class Swapped:
+    left: int = Field(0, alias="right")
+    right: int = Field(0, alias="left")
+
+
+@pydantic.dataclasses.dataclass
+class Translated:
+    user_id: int = Field(0, alias="user")
+
+    @pydantic.model_validator(mode="before")
+    @classmethod
+    def translate(cls, given):
+        return ArgsKwargs((), {"user": next(iter(given.kwargs.values()))})
+
+
+@pydantic.dataclasses.dataclass
+class Deferred:
+    user_id: "Annotated[LateId, Field(alias='user')]" = 0
+
+
+LateId = int
+
+
+@dataclass(frozen=True)
+class Ticket:
+    number: int = field(init=False, default_factory=serial_numbers.__next__)
+
+
+@dataclass
+class Upload:
+    path: str
+
+    def __post_init__(self):
+        self.path = f"uploads/{self.path}"
+
+
+@dataclass
+class Tagged:
+    tags: list[str]
+
+    def __post_init__(self):
+        self.tags.append("hunter2")
+
+
+@dataclass
+class Line:
+    price: Decimal
+    position: int = field(init=False, default=-1)
+    cache: object = field(init=False, default_factory=object, compare=False)
+
+
+@dataclass
+class Order:
+    lines: list[Line]
+    upload: Upload | None = None
+
+    def __post_init__(self):
+        for position, line in enumerate(self.lines):
+            line.position = position
+
+
+def test_a_dataclass_with_aliases_arrives_whole(caplog):
+    values = [Purge(userId=7, dryRun=True), NightlyPurge(userId=7), Swapped(left=1), Translated(user=7)]
+    for value in values:
+        assert send(type(value), value) == value
+    assert decode(echo(Deferred), '{"arguments": {"value": {"user_id": 7}}}').user_id == 7
+    assert not records(caplog, WARNING)
+
+
+def test_an_aliased_value_that_fails_validation_is_still_sent_with_a_warning(caplog):
+    @pydantic.dataclasses.dataclass(config=CAMEL)
+    class Limited:
+        max_rows: Annotated[int, Field(gt=0)] = 1
+
+    limited = Limited()
+    limited.max_rows = -5
+
+    assert send(Limited, limited) == Limited()
+    assert len(records(caplog, WARNING)) == 1
+
+
+def test_the_refusal_of_an_aliased_dataclass_names_a_setting_that_cures_it():
+    def required(**config):
+        return pydantic.dataclasses.dataclass(
+            make_dataclass("User", [("user_id", int)]), config=CAMEL | config
+        )
+
+    refused, accepted = required(), required(validate_by_name=True)
+    for task, value in [(echo(refused), refused(userId=7)), (echo(Purge, strict=True), Purge(userId=7))]:
+        with pytest.raises(MalformedArgument, match="validate_by_name=True"):
+            task.payload(value)
+    assert echo(accepted, strict=True).payload(accepted(userId=7))
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value", "changed"),
+    [
+        (Ticket, Ticket(), "Ticket.number"),
+        (set[Ticket], {Ticket()}, "Ticket.number"),
+        (Upload, Upload("hunter2"), "Upload.path"),
+        (Tagged, Tagged([]), "Tagged.tags"),
+        (Order, {"lines": [], "upload": Upload("a")}, "Upload.path"),
+        (Upload, {"path": "a"}, None),
+        (Order, Order((Line(Decimal("NaN")), Line("1.10"))), None),
+    ],
+)
+def test_a_field_that_changes_is_named_once_and_a_conversion_is_not(annotation, value, changed, caplog):
+    send(annotation, value)
+
+    messages = [record.getMessage() for record in records(caplog, WARNING)]
+    assert [changed in message and "hunter2" not in message for message in messages] == [True] * bool(changed)
+
+
+FIELD_TYPES = [(int, 0, 7), (bool, False, True), (str, "", "a.png"), (Decimal, Decimal(0), Decimal("1.10"))]
+ALIASES = [str.upper, lambda name: AliasChoices(name.upper(), name), lambda name: AliasPath(name.upper(), 0)]
+TRAITS = ["aliases", "generator", "by name", "forbid", "serial", "prefix", "validator", "derived", "check"]
+CONTAINERS = [
+    lambda kind, value: (kind, value),
+    lambda kind, value: (kind | None, value),
+    lambda kind, value: (list[kind], [value]),
+    lambda kind, value: (dict[str, tuple[int, kind]], {"key": (1, value)}),
+]
+
+
+def build(rng: random.Random, depth: int = 1) -> tuple[type, Any, set[str]]:
+    """Return a random class, an instance, and the traits of that class and of those within it."""
+    style = rng.choice(["standard", "pydantic", "pydantic", "model"])
+    traits = {trait for trait in TRAITS if rng.random() < (0.6 if trait == "aliases" else 0.2)}
+    if style == "standard":
+        traits &= {"serial", "prefix", "derived", "check"}
+    choices = [(str, "", "text"), *rng.sample(FIELD_TYPES, 2)]
+    if "validator" in traits:
+        choices.append((Annotated[str, AfterValidator("v{}".format)], "", "text"))
+    inner_traits = set()
+    if depth and rng.random() < 0.3:
+        inner, value, inner_traits = build(rng, depth - 1)
+        choices.append((inner | None, None, value))
+
+    specs, given = {}, {}
+    for index, (kind, default, value) in enumerate(choices):
+        name, options = f"field_{index}", {} if rng.random() < 0.08 else {"default": default}
+        key = to_camel(name) if "generator" in traits else name
+        if "aliases" in traits and rng.random() < 0.6:
+            options["validation_alias"], key = rng.choice(ALIASES)(name), name.upper()
+        specs[name] = (kind, (field if style == "standard" else Field)(**options))
+        if "default" not in options or rng.random() < 0.8:
+            given[key] = [value] if isinstance(options.get("validation_alias"), AliasPath) else value
+
+    def post_init(self, *_):
+        if "check" in traits and "field0" in given and not self.field_0:
+            raise ValueError("field_0 is empty")
+        if "prefix" in traits:
+            self.field_0 = f"uploads/{self.field_0}"
+        if "derived" in traits:
+            self.length = len(self.field_0)
+
+    hidden = (lambda init, **options: Field(exclude=True, **options)) if style == "model" else field
+    if "serial" in traits:
+        specs["serial"] = (int, hidden(init=False, default_factory=serial_numbers.__next__))
+    if "derived" in traits:
+        specs["length"] = (int, hidden(init=False, default=0))
+    config = ConfigDict(
+        alias_generator=to_camel if "generator" in traits else None,
+        validate_by_name="by name" in traits,
+        extra="forbid" if "forbid" in traits else "ignore",
+    )
+    if style == "model":
+        base = type("Base", (pydantic.BaseModel,), {"model_config": config, "model_post_init": post_init})
+        kind = pydantic.create_model("Record", __base__=base, **specs)
+    else:
+        namespace = {name: spec[1] for name, spec in specs.items()} | {"__post_init__": post_init}
+        plain = type("Record", (), namespace | {"__annotations__": {name: specs[name][0] for name in specs}})
+        if style == "standard":
+            kind = dataclasses.dataclass(plain, kw_only=True)
+        else:
+            kind = pydantic.dataclasses.dataclass(plain, config=config, kw_only=True)
+    return kind, kind(**given), traits | inner_traits
+
+
+def payload_or_none(task, value):
+    try:
+        return task.payload(value)
+    except (TypeError, ValueError):
+        return None
+
+
+@pytest.mark.parametrize(
+    "seed", [0, *(pytest.param(seed, marks=pytest.mark.thorough) for seed in range(1, 4))]
+)
+def test_a_random_value_arrives_equal_or_warns_or_is_refused_as_before(seed, caplog):
+    require(OLD)
+    rng, previous, outcomes = random.Random(seed), import_emq(OLD), Counter()
+    for _ in range(80 if seed == 0 else 200):
+        kind, value, traits = build(rng)
+        annotation, value = rng.choice(CONTAINERS)(kind, value)
+        strict = rng.random() < 0.2
+        task, old_task = echo(annotation, strict=strict), echo(annotation, previous, strict=strict)
+        old_payload = payload_or_none(old_task, value)
+        caplog.clear()
+
+        # Both releases store the same text, so decoding it with each covers both directions.
+        payload = payload_or_none(task, value)
+        assert payload == old_payload, (value, traits)
+        if payload is None:
+            outcomes["refused"] += 1
+            continue
+        is_equal, was_equal = decode(task, payload) == value, decode(old_task, payload) == value
+        assert len(records(caplog, WARNING)) == (not is_equal), (value, traits)
+        assert is_equal or (not was_equal and traits & {"serial", "prefix", "validator"}), (value, traits)
+        outcomes["warned" if not is_equal else "equal" if was_equal else "corrected"] += 1
+
+    assert outcomes.keys() == {"refused", "warned", "equal", "corrected"}
