@@ -204,6 +204,7 @@ class App:
         limit: int | None = None,
         rate: tuple[int, Duration] | None = None,
         on_dead: AppTask[..., ..., Any] | None = None,
+        remember: Duration | None = None,
     ) -> AppDecorator: ...
     def task(
         self,
@@ -234,6 +235,9 @@ class App:
             rate: how many may start in a period, across all workers: ``(100, timedelta(minutes=1))``.
             on_dead: a task of this app with the same parameters. Whenever a job becomes a dead letter, a worker
                 enqueues that task with the job's arguments, at least once.
+            remember: how long the result and the id of a completed job are kept. The default is the worker's, five
+                minutes. A shorter time hides the result sooner, but the id stays taken for five minutes, or for the
+                worker's time if that is less.
 
         Workers register a schedule, a limit or a rate when they start. They withdraw it about a minute after the last
         worker that declares it has stopped.

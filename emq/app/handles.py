@@ -72,7 +72,7 @@ class TaskHandle(_Handle[R, "Queue | sync.Queue"]):
         return operation(self._queue) if isinstance(self._queue, Queue) else self._queue.acall(operation)
 
     async def status(self) -> State:
-        """Return the job's state. The state is ``ABSENT`` if the job finished more than ``remember_ms`` ago."""
+        """Return the job's state. The state is ``ABSENT`` if the job finished and its result has expired."""
         if self._tracker is not None:
             return await self._tracker.status()
         return await self._call(lambda queue: queue.admin.state(self.id))
@@ -93,7 +93,7 @@ class TaskHandle(_Handle[R, "Queue | sync.Queue"]):
         Raises:
             Died: the job is a dead letter; ``reason`` contains its last error.
             Cancelled: the job was cancelled.
-            Gone: the job is unknown, or it finished more than ``remember_ms`` ago.
+            Gone: the job is unknown, or its result has expired.
             ServerRefused: the call was `refused`.
             ResultError: the job completed, but its return value could not be stored or decoded.
             TimeoutError: the timeout expired. The job is not affected.

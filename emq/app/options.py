@@ -52,6 +52,7 @@ class TaskOptions:
     limit: int | None = None
     rate: Any = None
     on_dead: Any = None
+    remember: Duration | None = None
 
     def __post_init__(self) -> None:
         if not (isinstance(self.name, str) and self.name and self.name.isprintable()):
@@ -61,6 +62,7 @@ class TaskOptions:
                 f"attempts must be a whole number of at least 1, not {short_repr(self.attempts)}"
             )
         self.timeout_ms: int | None = optional_ms(self.timeout, "timeout", allow_zero=False)
+        self.remember_ms: int | None = optional_ms(self.remember, "remember")
         if self.backoff is not None and not callable(self.backoff):
             self.backoff = fixed(timedelta(milliseconds=to_ms(self.backoff, "backoff")))
         if self.cron is not None and self.every is not None:

@@ -42,6 +42,7 @@ def options(
     backoff: Duration | Backoff | None = None,
     cron: str | None = None,
     overlap: bool = True,
+    remember: Duration | None = None,
 ) -> Callable[[T], T]:
     """Set the options that Django's ``@task`` does not have. Other backends ignore them.
 
@@ -55,11 +56,12 @@ def options(
         backoff: the delay before a retry: a fixed duration, or a function such as `emq.exponential`.
         cron: run the task, without arguments, on this schedule in the project's ``TIME_ZONE``.
         overlap: if false, skip an occurrence while the previous one is unfinished.
+        remember: how long a successful result is kept. The default is the backend's ``RESULT_TTL``.
 
     Raises:
         MalformedArgument: an option is invalid.
     """
-    validated = TaskOptions("task", attempts, timeout, backoff, cron=cron, overlap=overlap)
+    validated = TaskOptions("task", attempts, timeout, backoff, cron=cron, overlap=overlap, remember=remember)
 
     def decorate(target: T) -> T:
         function: Any = getattr(target, "func", target)  # the decorators work in either order

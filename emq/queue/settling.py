@@ -91,17 +91,18 @@ class Settling(QueueCore):
 
         Source: lua/complete.lua
         """
-        return await self._complete_many(held, results)
+        return await self._complete_many(held, results, self._remember_ms, self._remember_ms)
 
     async def _complete_many(
         self,
         held: Iterable[tuple[str, int] | Held],
         results: Mapping[str, str | bytes] | None,
-        linger_ms: int = 0,
+        result_ms: int,
+        id_ms: int,
     ) -> list[Settlement | Refused]:
-        """Like `complete_many`, but the ids stay taken for another ``linger_ms`` after their results have expired."""
+        """Like `complete_many`, but keep the results for ``result_ms``, and the ids for ``id_ms``, which is no less."""
         ids, tokens, outcomes = split_held_jobs(held, "complete")
-        lifetime = f"{self._remember_ms + linger_ms} {linger_ms}" if linger_ms else self._remember_ms
+        lifetime = f"{id_ms} {id_ms - result_ms}" if id_ms > result_ms else id_ms
         words: list[bytes] = []
         if results:
             bodies = [encode_payload(results.get(id, b"")) for id in ids]

@@ -71,6 +71,8 @@ class TaskHandler:
                 job = await apply_policy(job, runner.policy)
             if has_outbox or job.max_attempts == 1:
                 job.lease.kept_id_ms = max(job.lease.kept_id_ms, KEPT_ID_MS if has_outbox else MIN_KEPT_ID_MS)
+            if (remember_ms := runner.task.options.remember_ms) is not None:
+                job.lease._remember_ms = remember_ms
             outcome = await runner.run(job, values)
             if type(outcome) is RefusedResult:
                 problem = f"cannot store a result of task {runner.task.name}"

@@ -40,6 +40,7 @@ class Lease:
         "_is_lost",
         "_loop",
         "_on_lost",
+        "_remember_ms",
         "_until",
         "_waiters",
         "_was_notified",
@@ -68,6 +69,7 @@ class Lease:
         self.token: int = token
         self.cancelled: bool = False
         self.kept_id_ms: int = 0
+        self._remember_ms: int | None = None  # how long the job's task keeps results, if it has its own time
         self.progress_at: float | None = None
         self.renew_at: float = renew_at
         self._until = until

@@ -255,9 +255,11 @@ class LeaseKeeper:
         The copy stays held if ``lease`` is marked as lost. A worker can therefore tell a handler to stop by marking the
         original as lost, and still hold the job until the handler has stopped.
         """
-        return self.track(
+        copy = self.track(
             lease.id, lease.token, time.monotonic() + lease.until - now() - self._lease_ms / 1000
         )
+        copy.kept_id_ms, copy._remember_ms = lease.kept_id_ms, lease._remember_ms
+        return copy
 
     def untrack(self, *leases: Lease) -> None:
         """Stop extending leases, without reporting them as lost. Thread-safe and non-blocking."""

@@ -10,6 +10,7 @@ from enum import Enum
 from functools import partial
 from typing import Literal, NamedTuple, TypeAlias, cast
 
+from ...connection.connector import REMEMBER_MS
 from ...errors import Gone, NotSent, ServerRefused, Stale, Uncertain
 from ...keys import Keyspace
 from ...queue.base import QueueBase
@@ -131,8 +132,13 @@ async def answers_to(request: Awaitable[Sequence[Answer]], count: int) -> Sequen
 def _sender_for(jobs: QueueBase, ending: Ending) -> _Sender:
     outcome, lease = ending.outcome, ending.lease
     if outcome is DONE or isinstance(outcome, Result):
-        must_keep_id = lease is not None and lease.kept_id_ms > jobs.remember_ms
-        return _complete_and_keep_ids if must_keep_id else _complete
+        if lease is None or (lease._remember_ms is None and lease.kept_id_ms <= jobs.remember_ms):
+            return _complete
+        result_ms = jobs.remember_ms if lease._remember_ms is None else lease._remember_ms
+        # However briefly a task keeps its results, a resent enqueue must still be recognized as a duplicate.
+        return _CompleteAndKeep(
+            result_ms, max(result_ms, lease.kept_id_ms, min(jobs.remember_ms, REMEMBER_MS))
+        )
     return _SENDERS[outcome] if isinstance(outcome, Enum) else _settle_each
 
 
@@ -140,9 +146,14 @@ async def _complete(jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answ
     return await jobs.complete_many(endings, _results_of(endings))
 
 
-async def _complete_and_keep_ids(jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answer]:
-    kept_id_ms = max(ending.lease.kept_id_ms for ending in endings if ending.lease)
-    return await jobs._complete_many(endings, _results_of(endings), linger_ms=kept_id_ms - jobs.remember_ms)
+class _CompleteAndKeep(NamedTuple):
+    """Completes jobs whose results or ids are not kept for the queue's usual time. Equal senders share a batch."""
+
+    result_ms: int
+    id_ms: int
+
+    async def __call__(self, jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answer]:
+        return await jobs._complete_many(endings, _results_of(endings), self.result_ms, self.id_ms)
 
 
 def _results_of(endings: Sequence[Ending]) -> dict[str, str | bytes]:

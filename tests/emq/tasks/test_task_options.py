@@ -32,7 +32,7 @@ KINDS = {
 WAYS = ["single", "batch", "flow parent", "flow child", "transaction"]
 
 DJANGO_WAYS = ["single", "transaction"]  # its Tasks framework has no batches or flows
-DJANGO_OPTIONS = {"queue", "priority", "attempts", "timeout", "backoff", "cron", "overlap"}
+DJANGO_OPTIONS = {"queue", "priority", "attempts", "timeout", "backoff", "cron", "overlap", "remember"}
 
 HOUR = timedelta(hours=1)
 EFFECTS = {}
@@ -186,6 +186,17 @@ async def on_dead(case: Case):
     await case.work(concurrency=1)
     await case.work(case.elsewhere)
     assert case.started == ["fail", "succeed", "fail"]
+
+
+@effect
+async def remember(case: Case):
+    ids = await case.send(case.task(remember=HOUR), "long") + await case.send(case.task(remember=0), "short")
+    await case.work()
+    long_ms, short_ms = [
+        await case.jobs.conn.command("PTTL", emq.Keyspace(case.jobs.name).job(id)) for id in ids
+    ]
+    assert (round(long_ms / 300_000), round(short_ms / 300_000)) == (12, 1)
+    assert await case.jobs.admin.states(ids) == ["completed", "absent"]
 
 
 async def run_periodic(case: Case, **options) -> datetime:
