@@ -22,7 +22,7 @@ def __getattr__(name: str) -> EachHandler:
     kind, has_alias, alias = name.partition(":")
     if kind not in ("handler", "serial_handler"):
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    if not apps.ready:  # a supervised process is a new interpreter
+    if not apps.ready:  # a supervised process that has not run manage.py
         django.setup()
     # With DEBUG, Django's default handler would repeat the lines that the worker prints.
     if not settings.LOGGING:

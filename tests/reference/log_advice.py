@@ -132,6 +132,7 @@ ADVICE = {
         "`emq.django.schedule_cancelled`."
     ),
     "emq.django.import_failed": "Fix the error in the traceback, and restart the worker.",
+    "emq.django.options_repeated": "Use one `options` decorator, and a second task for a second schedule.",
     "emq.django.shared_cache": "Change the database number or the server in the cache's `LOCATION`.",
     "emq.django.task_in_script": "Define the task in an installed app's `tasks.py`, and import it from there.",
     "emq.embedded.aof_truncated": "The last writes are lost. Check the jobs from just before the failure.",
@@ -181,11 +182,11 @@ ADVICE = {
     "emq.server.unavailable": "Restore the queue server. It is logged once per outage or refused step.",
     "emq.server.unsupported": "Upgrade or reconfigure the server as the message says.",
     "emq.tasks.app_hidden": "Run `emq work MODULE:app`. Until then, jobs in its outbox stay unsent.",
-    "emq.tasks.argument_changed": "Annotate the parameter with the type that callers pass.",
+    "emq.tasks.argument_changed": "Annotate the type that callers pass, or change the dataclass as the message says.",
     "emq.tasks.call_dropped": "In a `def` task, annotate the job as `emq.SyncJob`.",
     "emq.tasks.calls_refused": "Read each handle's `refused`, correct the cause, and enqueue those calls again.",
     "emq.tasks.connection_discarded": "Nothing, unless it repeats. Then check the database.",
-    "emq.tasks.name_repeated": "Give each task its own `name`, or add `functools.wraps` to their decorator.",
+    "emq.tasks.name_repeated": "Give each task or schedule its own `name`, or add `functools.wraps` to a shared decorator.",
     "emq.server.certificate_ignored": "Set both `ssl_certfile` and `ssl_keyfile`, or remove the option.",
     "emq.work.batch_doubtful": "Use `--batch` only with a handler that takes a list of jobs.",
     "emq.worker.hooks_left": (
@@ -208,6 +209,7 @@ ADVICE = {
     "emq.work.queue_unused": "Check the spelling, and watch the queue empty with `emq stats QUEUE`.",
     "emq.work.restarting": _EXIT,
     "emq.work.retired_failed": _EXIT,
+    "emq.work.script_skipped": "Move the set-up that tasks need to the settings or to an app's `ready()`.",
     "emq.work.shutdown_failed": _EXIT,
     "emq.work.stuck": (
         "Find the task's stack in the earlier `emq.worker.timeout` or `emq.worker.loop_blocked`. Give its "

@@ -2,6 +2,7 @@
 
 It reads its `Config` from a socket and answers with JSON lines, each with one of these keys:
 
+- ``script_error``: why the supervisor's script has not reached its command, or null once it has.
 - ``ready``: startup has succeeded. ``extra_shutdown_s`` comes with it, and extends the time allowed for stopping.
 - ``stuck``: a heartbeat, with the reason if the process is stuck.
 - ``retiring``: the process has stopped claiming, and must be replaced when it exits.
@@ -15,6 +16,7 @@ from __future__ import annotations
 import contextlib
 import faulthandler
 import json
+import os
 import signal
 import socket
 import sys
@@ -25,6 +27,7 @@ from ...support.subprocesses import die_with_parent
 from .config import Config
 from .loading import LoadError
 from .process import run_process
+from .script import SCRIPT_VARIABLE, run_inside_script
 
 USAGE_ERROR_EXIT_CODE = 2
 
@@ -50,8 +53,14 @@ def main() -> None:
         with lock, contextlib.suppress(ConnectionError):  # this process dies with its supervisor
             channel.sendall(json.dumps(message).encode() + b"\n")
 
-    try:
-        report(totals=run_process(config, report))
-    except (EmqError, OSError) as error:
-        report(error=str(error))
-        sys.exit(USAGE_ERROR_EXIT_CODE if isinstance(error, LoadError) else 1)
+    def serve() -> None:
+        try:
+            report(totals=run_process(config, report))
+        except (EmqError, OSError) as error:
+            report(error=str(error))
+            sys.exit(USAGE_ERROR_EXIT_CODE if isinstance(error, LoadError) else 1)
+
+    if SCRIPT_VARIABLE in os.environ:
+        run_inside_script(serve, report)
+    else:
+        serve()

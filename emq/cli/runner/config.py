@@ -61,6 +61,7 @@ class Config:
     has_grace_flag: bool = True  # if not, the workload says which jobs a shutdown waits for
     shows_jobs: bool = False  # whether to log each job, whatever the log level
     beat_ms: int = BEAT_MS
+    script: tuple[str, ...] = ()  # only for the supervisor; see `emq.cli.runner.script`
 
     @property
     def heartbeat_s(self) -> float:

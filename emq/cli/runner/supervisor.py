@@ -24,6 +24,7 @@ from .child import DUMP_SIGNAL, USAGE_ERROR_EXIT_CODE
 from .config import Config
 from .group import Totals
 from .loading import LoadError
+from .script import SCRIPT_VARIABLE
 from .shutdown import STOP_SIGNALS, restore_default_signals
 
 RESTART_DELAY_MS = doubling(250, 30_000)
@@ -54,6 +55,7 @@ class _ProcessRun:
     ready_at: float | None = None
     totals: Totals | None = None
     error: str | None = None
+    script_error: str | None = None
     code: int = 0
     stuck: str | None = None
     is_working: bool = False  # whether heartbeats are due; startup and shutdown have none
@@ -83,6 +85,9 @@ class Supervisor:
         self.failed: bool = False
         self._config = config
         self._size = size
+        self._script = config.script
+        self._has_warned_of_script = False
+        os.environ.pop(SCRIPT_VARIABLE, None)  # an inherited value was meant for another supervisor's process
         self._processes: dict[_ProcessRun, asyncio.subprocess.Process] = {}
         self._startup_error: EmqError | None = None
         self._first_started = asyncio.Event()
@@ -176,7 +181,10 @@ class Supervisor:
     async def _supervise(self, index: int, run: _ProcessRun) -> None:
         """Run one worker process, and record how it ended."""
         try:
-            await self._run_process(index, run)
+            await self._run_process(index, run, self._script)
+            if run.script_error and not self._stopping.is_set():
+                self._note_script_error(run.script_error)
+                await self._run_process(index, run, ())
             for queue, counts in (run.totals or {}).items():
                 self.totals.setdefault(queue, Counter()).update(counts)
             if self._stopping.is_set():
@@ -188,7 +196,21 @@ class Supervisor:
             run.has_exited = True
             run.replaceable.set()
 
-    async def _run_process(self, index: int, run: _ProcessRun) -> None:
+    def _note_script_error(self, reason: str) -> None:
+        if not self._has_warned_of_script:
+            log.warning(
+                "a worker process starts without running %s, because %s; its tasks lack what that file sets up",
+                self._config.script[0],
+                reason,
+                extra={"event_key": "emq.work.script_skipped"},
+            )
+        self._has_warned_of_script = True
+        if (
+            not self._first_started.is_set()
+        ):  # a script that has worked before may work again, as after a deploy
+            self._script = ()
+
+    async def _run_process(self, index: int, run: _ProcessRun, script: tuple[str, ...]) -> None:
         """Start a worker process and wait until it exits."""
         with contextlib.ExitStack() as sockets:
             try:
@@ -198,6 +220,7 @@ class Supervisor:
                 process = await asyncio.create_subprocess_exec(
                     *(sys.executable, "-c", _BOOTSTRAP_CODE, *map(str, fds), *sys.path),
                     stdin=asyncio.subprocess.DEVNULL,
+                    env=os.environ | {SCRIPT_VARIABLE: json.dumps(script)} if script else None,
                     pass_fds=fds,
                     start_new_session=True,
                 )
@@ -248,6 +271,7 @@ class Supervisor:
     def _record(self, report: dict[str, Any], run: _ProcessRun) -> None:
         run.is_working &= "finishing" not in report
         run.totals, run.error = report.get("totals", run.totals), report.get("error", run.error)
+        run.script_error = report.get("script_error", run.script_error)
         run.stuck = report.get("stuck", run.stuck)
         run.is_retiring = report.get("retiring", run.is_retiring)
         if "ready" in report:
@@ -260,7 +284,7 @@ class Supervisor:
     def _config_for_process(self, index: int) -> Config:
         """Return the settings of process ``index``, with its own metrics port that stays the same across restarts."""
         # Two processes with one fixed node id would mint the same job ids.
-        config = replace(self._config, liveness=None, overlap=not os.environ.get("EMQ_NODE"))
+        config = replace(self._config, liveness=None, script=(), overlap=not os.environ.get("EMQ_NODE"))
         if config.metrics is None:
             return config
         host, port = config.metrics

@@ -19,6 +19,7 @@ from django.db import connection
 from typer.main import get_command
 
 from ....cli.reloader import reload_on_changes
+from ....cli.runner import script
 from ....cli.runner.config import start_worker_logging
 from ....cli.runner.shutdown import keeping_process
 from ....cli.shell import UsageError
@@ -48,11 +49,13 @@ class Command(BaseCommand):  # type: ignore[misc]
     help = "Run the project's tasks and their schedules. SIGTERM or Ctrl-C starts a graceful shutdown."
 
     _is_own_process = False
+    _script: tuple[str, ...] = ()
 
     def run_from_argv(self, argv: list[str]) -> None:
         """Run from the command line. Unlike the caller of ``call_command``, the process then ends with the worker."""
-        self._is_own_process = True
-        super().run_from_argv(argv)
+        self._is_own_process, self._script = True, script.command_line(argv[1])
+        if not script.resume():
+            super().run_from_argv(argv)
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         """Add the queue names, the backend and the flags of `emq work`."""
@@ -89,7 +92,7 @@ class Command(BaseCommand):  # type: ignore[misc]
             flags = options | {"reload": False} | ({"concurrency": 1} if is_serial else {})
             words = [f"--url={url}", f"--remember={remember_s}", *_flag_words(flags)]
             words += ["--", f"{SERIAL_HANDLER if is_serial else HANDLER}:{backend.encode().hex()}", *queues]
-            overrides = {"shows_jobs": False}  # Django logs them
+            overrides = {"shows_jobs": False, "script": self._script}  # Django logs each job itself
             context = _work_command().make_context("emq_worker", words, obj=overrides)
             start_worker_logging(context.params["log_level"], supervised=options["processes"] is not None)
             if options["reload"]:

@@ -1,0 +1,74 @@
+"""Runs the script that started a supervisor, such as Django's ``manage.py``, in each of its worker processes.
+
+The script may set things up before it calls the worker's command. In a worker process, that command calls `resume`
+instead of starting another supervisor.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import runpy
+import signal
+import sys
+from collections.abc import Callable
+from functools import partial
+
+from ...connection.greenlets import is_patched
+from ...results import described
+from .shutdown import exit_now
+
+SCRIPT_VARIABLE = "_EMQ_SCRIPT"
+"""Holds the script's command line. A process of emq 0.9.0 ignores a variable, but would refuse a new setting."""
+
+TIMEOUT_S = 60
+"""How long a script may take to reach the command. It may be waiting for a lock that the supervisor holds."""
+
+_pending: list[tuple[Callable[[], None], Callable[..., None]]] = []
+"""The arguments of `run_inside_script`, until the script reaches its command."""
+
+
+def command_line(command: str) -> tuple[str, ...]:
+    """Return this process's script or module and its original arguments, or nothing if they lack ``command``."""
+    main, words = sys.modules["__main__"], sys.orig_argv  # the script may have changed sys.argv
+    spec = getattr(main, "__spec__", None)
+    script = spec.name.removesuffix(".__main__") if spec else getattr(main, "__file__", "")
+    names, name = [*map(os.path.basename, words)], os.path.basename(script)
+    arguments = words[names.index(name) + 1 :] if name and name in names else []
+    return (script, *arguments) if command in arguments else ()
+
+
+def run_inside_script(serve: Callable[[], None], report: Callable[..., None]) -> None:
+    """Call ``serve`` when the supervisor's script reaches its command. If it does not, report why and exit."""
+    sys.argv = json.loads(os.environ[SCRIPT_VARIABLE])
+    run = runpy.run_path if os.path.isabs(sys.argv[0]) else partial(runpy.run_module, alter_sys=True)
+    _pending.append((serve, report))
+    report(script_error=f"it did not reach the command within {TIMEOUT_S} s")  # sent now, in case it crashes
+    signal.alarm(TIMEOUT_S)
+    try:
+        run(sys.argv[0], run_name="__main__")
+    except BaseException as error:
+        if not _pending:
+            raise
+        report(script_error=f"it raised {described(error)}")
+    if _pending:
+        exit_now(1)
+
+
+def resume() -> bool:
+    """In a worker process that is running the script, serve the queues and return ``True``."""
+    if os.environ.pop(SCRIPT_VARIABLE, None) is None and not _pending:
+        return False
+    if (
+        not _pending
+    ):  # the script has started itself again, and each new supervisor's process would do the same
+        exit_now(1)
+    serve, report = _pending.pop()
+    eventlet = sys.modules.get("eventlet.patcher")
+    if is_patched() or (eventlet and any(map(eventlet.is_monkey_patched, ("thread", "socket", "select")))):
+        report(script_error="it applies the patch of gevent or eventlet, under which a worker cannot run")
+        exit_now(1)
+    signal.alarm(0)
+    report(script_error=None)
+    serve()
+    return True
