@@ -264,7 +264,7 @@ class App:
             task.app = self
             if hook is not None:
                 require_same_parameters(task, hook)
-            self._names.claim(task.name, task.function)
+            self._names.claim(task.function, task.options)
             self._tasks[task.name] = task
             return task
 

@@ -9,12 +9,13 @@ from traceback import walk_stack
 from typing import NamedTuple
 
 from ..errors import MalformedArgument
+from .options import TaskOptions
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class _Definition(NamedTuple):
-    """A task's function, and the import that defined the task.
+    """A task's function and options, and the import that defined the task.
 
     Attributes:
         module: the name of the module that was being imported. A factory or a decorator may live in another module.
@@ -22,6 +23,7 @@ class _Definition(NamedTuple):
     """
 
     function: Callable[..., object]
+    options: TaskOptions
     origin: str
     module: str | None
     execution: object
@@ -34,29 +36,43 @@ class TaskNames:
         self._definitions: dict[str, _Definition] = {}
         self._warned: set[str] = set()
 
-    def claim(self, name: str, function: Callable[..., object]) -> None:
-        """Give a name to a function. Warn if it replaces another, unless their module is being imported again.
+    def claim(self, function: Callable[..., object], options: TaskOptions) -> None:
+        """Give a function its name. Warn if that discards a function or options, unless a module is imported again.
 
         Raises:
             MalformedArgument: a function from another place has the name.
         """
+        name = options.name
         frames = (frame for frame, _ in walk_stack(sys._getframe()) if frame.f_code.co_name == "<module>")
         module = next((frame.f_globals for frame in frames), globals())
         origin = f"{function.__module__}.{getattr(function, '__qualname__', name)}"
-        new = _Definition(function, origin, module.get("__name__"), module.get("__spec__") or module)
+        new = _Definition(function, options, origin, module.get("__name__"), module.get("__spec__") or module)
         old = self._definitions.get(name, new)
         if old.origin != origin:
             raise MalformedArgument(
                 f"{old.origin} and {origin} are both named {name!r}; rename one with @app.task(name=...)"
             )
-        is_reimport = old.module == new.module and old.execution is not new.execution
-        if old.function != function and not is_reimport and name not in self._warned:
-            self._warned.add(name)
-            log.warning(
-                "task %s is defined again by %s, so the calls of both tasks now run the later function. Give each "
-                "task its own name with @app.task(name=...), or add functools.wraps to the decorator that they share",
-                name,
-                origin,
-                extra={"event_key": "emq.tasks.name_repeated"},
-            )
         self._definitions[name] = new
+        is_reimport = old.module == new.module and old.execution is not new.execution
+        if old is new or is_reimport or name in self._warned:
+            return
+        if old.function != function:
+            problem = (
+                "the calls of both tasks now run the later function. Give each task its own name with "
+                "@app.task(name=...), or add functools.wraps to the decorator that they share"
+            )
+        elif discarded := old.options.discarded_by(options):
+            problem = (
+                f"options of the first definition are lost ({', '.join(discarded)}). Put all options in one "
+                "decorator; for a second schedule, give its decorator another name: @app.task(name=..., cron=...)"
+            )
+        else:
+            return
+        self._warned.add(name)
+        log.warning(
+            "task %s is defined again by %s, so %s",
+            name,
+            origin,
+            problem,
+            extra={"event_key": "emq.tasks.name_repeated"},
+        )

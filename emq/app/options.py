@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import logging
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from datetime import timedelta
 from typing import Any
 
@@ -104,6 +104,22 @@ class TaskOptions:
             return ""
         hook: TaskOptions = self.on_dead.options
         return str(Mark(hook.queue, hook.lane or "", hook.name, hook.mark))
+
+    def discarded_by(self, later: TaskOptions) -> list[str]:
+        """Return the names of the options that are lost if ``later`` replaces these, in alphabetical order."""
+        defaults = TaskOptions(self.name)
+        # A schedule is also lost if it moves to another time zone or queue.
+        names = {"tz", "queue"} if self.is_periodic and later.is_periodic else set()
+        names |= {
+            each.name for each in fields(self) if getattr(self, each.name) != getattr(defaults, each.name)
+        }
+        values = {name: (getattr(self, name), getattr(later, name)) for name in sorted(names)}
+        # Two functions, such as those made from the same backoff, cannot be compared.
+        return [
+            name
+            for name, (old, new) in values.items()
+            if old != new and not (callable(old) and callable(new))
+        ]
 
     def require_no_limits(self, queue: str) -> None:
         """Raise ``MalformedArgument`` if a call in this other queue would escape the task's limit or rate."""

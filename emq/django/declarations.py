@@ -65,6 +65,14 @@ def options(
 
     def decorate(target: T) -> T:
         function: Any = getattr(target, "func", target)  # the decorators work in either order
+        if discarded := getattr(function, "emq_options", _NO_OPTIONS).discarded_by(validated):
+            log.warning(
+                "%s has options() twice, which discards options of the first (%s). Put all options in one "
+                "decorator; for a second schedule, declare a second task that calls this one",
+                getattr(function, "__qualname__", "a task"),
+                ", ".join(discarded),
+                extra={"event_key": "emq.django.options_repeated"},
+            )
         function.emq_options = validated
         return target
 

@@ -186,7 +186,7 @@ ADVICE = {
     "emq.tasks.call_dropped": "In a `def` task, annotate the job as `emq.SyncJob`.",
     "emq.tasks.calls_refused": "Read each handle's `refused`, correct the cause, and enqueue those calls again.",
     "emq.tasks.connection_discarded": "Nothing, unless it repeats. Then check the database.",
-    "emq.tasks.name_repeated": "Give each task or schedule its own `name`, or add `functools.wraps` to a shared decorator.",
+    "emq.tasks.name_repeated": "Give each task or schedule its own `name`, or use `functools.wraps` in a decorator.",
     "emq.server.certificate_ignored": "Set both `ssl_certfile` and `ssl_keyfile`, or remove the option.",
     "emq.work.batch_doubtful": "Use `--batch` only with a handler that takes a list of jobs.",
     "emq.worker.hooks_left": (

@@ -181,6 +181,55 @@ def test_a_module_that_is_imported_again_replaces_its_task_in_silence(load, capl
     assert not records(caplog, "emq.tasks.name_repeated")
 
 
+@pytest.mark.parametrize(
+    ("inner", "outer", "lost"),
+    [
+        ({"cron": "0 9 * * *"}, {"cron": "0 17 * * *"}, "cron"),
+        ({"cron": "0 9 * * *"}, {"cron": "0 9 * * *", "tz": "Asia/Tokyo"}, "tz"),
+        ({"every": 60}, {}, "every"),
+        ({"attempts": 3}, {"every": 60}, "attempts"),
+        ({"every": 60}, {"every": 60, "queue": "other"}, "queue"),
+        ({"every": 60, "backoff": 5}, {"every": 60, "backoff": 5, "attempts": 3}, None),
+    ],
+)
+def test_a_second_decorator_that_discards_options_is_reported(caplog, inner, outer, lost):
+    app = emq.App()
+
+    @app.task(**outer)
+    @app.task(**inner)
+    def digest(): ...
+
+    messages = [record.getMessage() for record in records(caplog, "emq.tasks.name_repeated")]
+    assert [f"({lost})" in message and "name=" in message for message in messages] == [True] * bool(lost)
+
+
+def test_stacked_decorators_with_their_own_names_give_two_schedules(caplog):
+    app = emq.App()
+
+    @app.task(name="evening", cron="0 17 * * *")
+    @app.task(cron="0 9 * * *")
+    def digest(): ...
+
+    assert {name: task.options.cron for name, task in app.tasks.items()} == {
+        "digest": "0 9 * * *",
+        "evening": "0 17 * * *",
+    }
+    assert not records(caplog, "emq.tasks.name_repeated")
+
+
+def test_a_second_django_options_decorator_that_discards_a_schedule_is_reported(caplog):
+    from emq.django import options
+
+    @options(cron="0 9 * * *")
+    def digest(): ...
+
+    options(cron="0 9 * * *", attempts=2)(digest)
+    assert not records(caplog, "emq.django.options_repeated")
+    options(cron="0 17 * * *")(digest)
+    (warning,) = records(caplog, "emq.django.options_repeated")
+    assert "(attempts, cron)" in warning.getMessage()
+
+
 @pytest.mark.parametrize(("child_queue", "warnings"), [("default", 1), ("other", 0)])
 @pytest.mark.parametrize("is_async", [False, True])
 def test_waiting_for_a_job_of_the_same_queue_is_reported(emq_worker, caplog, child_queue, warnings, is_async):
