@@ -382,7 +382,9 @@ def drain(
     context: typer.Context,
     queue: Queue,
     url: Url = DEFAULT_URL,
-    scheduled: Annotated[bool, typer.Option("--scheduled", help="Also delete scheduled jobs.")] = False,
+    scheduled: Annotated[
+        bool, typer.Option("--scheduled", help="Also delete scheduled jobs, unless --lane is given.")
+    ] = False,
     lanes: Annotated[
         bool, typer.Option("--lanes/--no-lanes", help="Also delete jobs waiting in lanes.")
     ] = True,
@@ -395,6 +397,16 @@ def drain(
         raise typer.BadParameter(
             "must be a lane like CUS:7, not empty; to drain the whole queue, omit the option",
             param_hint="--lane",
+        )
+    if lane and scheduled:
+        echo(
+            "emq: warning: --scheduled has no effect with --lane, so the lane's scheduled jobs are kept",
+            err=True,
+        )
+    if lane and not lanes:
+        echo(
+            "emq: warning: --no-lanes has no effect with --lane, so the lane's waiting jobs are deleted",
+            err=True,
         )
     confirm(f"Permanently delete the waiting jobs in {_target_name(queue, lane)}?", yes)
 

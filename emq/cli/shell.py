@@ -243,9 +243,14 @@ def _format_cell(value: object) -> str:
     return f"{value:,}" if isinstance(value, int) else printable(str(value))
 
 
+def plain_console() -> Console:
+    """Return a console that prints text as it is. By default, rich interprets ``[bold]`` and ``:email:``."""
+    return Console(highlight=False, markup=False, emoji=False)
+
+
 def show(title: str, columns: Sequence[str], rows: Sequence[Sequence[object]]) -> None:
     """Print a table."""
-    Console(highlight=False, markup=False).print(table(title, columns, rows))
+    plain_console().print(table(title, columns, rows))
 
 
 def confirm(question: str, yes: bool, *, always: bool = False) -> None:

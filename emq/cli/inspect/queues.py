@@ -13,7 +13,7 @@ from typing import Annotated, Any
 from urllib.parse import unquote
 
 import typer
-from rich.console import Console, Group
+from rich.console import Group
 from rich.live import Live
 from rich.table import Table
 
@@ -33,6 +33,7 @@ from ..shell import (
     Url,
     echo,
     on,
+    plain_console,
     print_json,
     program,
     read_from,
@@ -154,7 +155,7 @@ def stats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     if as_json:
         print_json(report)
         return
-    _console().print(_state_table(report, "completed", "failed", "dropped"))
+    plain_console().print(_state_table(report, "completed", "failed", "dropped"))
     if snapshot.rate:
         echo(f"Rate limit: {format_rate(snapshot.rate)}.")
     if signs and any(problem.kind is Kind.NO_WORKER for problem in status.problems):
@@ -163,13 +164,13 @@ def stats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
 
 
 def _print_status(status: Status, url: str) -> None:
-    echo("" if status.problems else "\n" + textwrap.fill(status.summary, _console().width))
+    echo("" if status.problems else "\n" + textwrap.fill(status.summary, plain_console().width))
     for notice in status.notices:
         marker = "! " if notice.urgent else "- "
         echo(
             textwrap.fill(
                 notice.message,
-                _console().width,
+                plain_console().width,
                 initial_indent=marker,
                 subsequent_indent="  ",
                 break_on_hyphens=False,
@@ -205,7 +206,9 @@ def watch(
     async def follow(conn: Connector) -> None:
         sample_count = 0
         with contextlib.ExitStack() as screen:
-            live = None if as_json else screen.enter_context(Live(console=_console(), auto_refresh=False))
+            live = (
+                None if as_json else screen.enter_context(Live(console=plain_console(), auto_refresh=False))
+            )
             async for sample in _samples(conn, queue):
                 sample_count += 1
                 if live is None:
@@ -253,7 +256,3 @@ def _render_sample(sample: dict[str, Any]) -> Group:
         table("throughput", ("completed/s", "failed/s", "overdue"), [(*rates, overdue)]),
         *([table("deepest lanes", ("lane", "waiting"), lanes)] if lanes else []),
     )
-
-
-def _console() -> Console:
-    return Console(highlight=False, markup=False)

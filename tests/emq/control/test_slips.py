@@ -142,6 +142,30 @@ async def test_drain_refuses_an_empty_selection(command, emq_conn, words):
     assert (await mail.counts()).in_lanes == 1
 
 
+@pytest.mark.parametrize("flag", ["--scheduled", "--no-lanes", "--lanes"])
+async def test_drain_warns_of_a_flag_that_a_lane_overrides(command, emq_conn, flag):
+    mail = emq_conn.queue("mail")
+    await mail.lanes.enqueue(LANE, ID, "")
+    await emq.task(name="later")(lambda: None).using(lane=LANE, delay=3_600).enqueue(mail)
+
+    done = await command("drain", "mail", "--lane", "CUS:7", flag, "--yes")
+
+    assert (f"warning: {flag} " in done.stderr) == (flag != "--lanes")
+    counts = await mail.counts()
+    assert (counts.in_lanes, counts.scheduled) == (0, 1)
+
+
+async def test_tables_and_errors_print_names_as_they_are(command, emq_conn, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "200")
+    name = "report:email:[bold]42"
+    await emq_conn.queue("mail").repeats.every(name, 3_600_000, "")
+    await emq_conn.queue("mail").enqueue(ID, name)
+
+    for listing in ("repeats", "browse"):
+        assert name in (await command(listing, "mail")).stdout
+    assert name in (await command("purge", "mail", "--older", name, code=2)).stderr
+
+
 @pytest.mark.parametrize(
     "name",
     sorted(
