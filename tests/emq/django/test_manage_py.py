@@ -59,8 +59,11 @@ if __name__ == "__main__":
 WORDS = ("emq_worker", "--until-empty", "--max-jobs", "1", "--concurrency", "1", "--prefetch", "0")
 WARNING = "starts without"
 
-# These libraries are not installed for the tests, so only the functions that report their patches are imitated.
-GEVENT = "sys.modules['gevent.monkey'] = types.SimpleNamespace(is_anything_patched=lambda: True)"
+# These libraries are not installed for the tests, so only the functions that emq calls are imitated.
+GEVENT = (
+    "sys.modules['gevent.monkey'] = types.SimpleNamespace("
+    "is_anything_patched=lambda: True, get_original=lambda module, name: getattr(__import__(module), name))"
+)
 EVENTLET = "sys.modules['eventlet.patcher'] = types.SimpleNamespace(is_monkey_patched='thread'.__eq__)"
 
 
