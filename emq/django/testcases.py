@@ -61,7 +61,7 @@ def run_tasks(*apps: App, skip_delays: bool | Duration = False) -> None:
     if find_spec("pytest") is None:
         raise ImproperlyConfigured("run_tasks needs pytest, which emq's testing extra installs")
     from ..testing import _run_queues  # deferred: it imports pytest
-    from ..testing._turns import SelectiveWorker, Turns
+    from ..testing._parts import LoneWorker
 
     for app in apps:
         if not isinstance(app, App):
@@ -85,19 +85,19 @@ def run_tasks(*apps: App, skip_delays: bool | Duration = False) -> None:
     def is_for_apps(payload: bytes) -> bool:
         return task_name(payload) in app_task_names
 
-    def take_turns(queue: Queue, handler: object, *, options: WorkerOptions, **_: object) -> Turns:
+    def workers_of(queue: Queue, options: WorkerOptions) -> list[Callable[[], LoneWorker]]:
         """Return the workers of a queue. The ``options`` carry the state of the apps' lifespan."""
-        for_apps = partial(SelectiveWorker, queue, app_handler, options, is_for_apps)
-        for_django = partial(SelectiveWorker, queue, django_handler, _DJANGO_OPTIONS, _is_for_django)
+        for_apps = partial(LoneWorker, queue, app_handler, options=options, owns=is_for_apps)
+        for_django = partial(LoneWorker, queue, django_handler, options=_DJANGO_OPTIONS, owns=_is_for_django)
         has_django_tasks = any(name == queue.name for _, name in django_queues)
-        return Turns([*([for_apps] if apps else []), *([for_django] if has_django_tasks else [])])
+        return [*([for_apps] if apps else []), *([for_django] if has_django_tasks else [])]
 
     async def drain() -> None:
         places = [*dict.fromkeys(app_queues + django_queues)]
         async with contextlib.AsyncExitStack() as stack:
             conns = {url: await stack.enter_async_context(connect(url)) for url in dict(places)}
             queues = [conns[url].queue(name) for url, name in places]
-            await _run_queues(queues, app_handler, _APP_OPTIONS, skip_delays, make_worker=take_turns)
+            await _run_queues(queues, app_handler, _APP_OPTIONS, skip_delays, workers_of=workers_of)
 
     async_to_sync(drain)()
 

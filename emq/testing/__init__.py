@@ -8,12 +8,11 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
-import math
 import sys
-from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
-from dataclasses import astuple, fields, replace
-from typing import Any, TypeVar
+from dataclasses import astuple, replace
+from functools import partial
+from typing import Any
 
 import pytest
 
@@ -33,12 +32,10 @@ from ..app.running.apps import tasks
 from ..backoff import fixed
 from ..connection import connector
 from ..connection.connector import Connector, connect
-from ..durations import Duration, to_ms
+from ..durations import Duration
 from ..embedded.temporary import empty_process_server, process_server_url, temporary_server
 from ..errors import Died, EmqError, LeaseLost, MalformedArgument
 from ..ids import mint
-from ..keys import Keyspace
-from ..queue.admin import parse_scores
 from ..queue.jobs import Queue
 from ..queue.validation import encode_payload
 from ..results import Again, Children, Dead, Later, Result, described
@@ -46,12 +43,11 @@ from ..support.clock import unfrozen
 from ..worker.handlers import BatchHandler, EachHandler
 from ..worker.job import HeldJob, JobRecords
 from ..worker.leasing.lease import Lease, now
-from ..worker.options import MAX_ATTEMPTS, LeaseStats, WorkerOptions, WorkerStats
+from ..worker.options import MAX_ATTEMPTS, WorkerOptions, WorkerStats
 from ..worker.worker import Worker
 from ..worker.workload import Workload
 from ._parts import LoneWorker
-
-Stats = TypeVar("Stats", WorkerStats, LeaseStats)
+from ._turns import Turn, take_turns
 
 LEASE_S = 3_600.0
 
@@ -133,37 +129,32 @@ async def _run_queues(
     options: WorkerOptions | None = None,
     skip_delays: bool | Duration = False,
     raise_errors: bool = False,
-    make_worker: Callable[..., Any] = LoneWorker,
+    workers_of: Callable[[Queue, WorkerOptions], Sequence[Callable[[], Worker]]] | None = None,
 ) -> WorkerStats:
-    """Work on each queue in turn, until none has a job. A task may enqueue in any of them."""
-    total, workers = WorkerStats(), list[Any]()
+    """Work on the queues, and on those that the apps' calls choose with ``using``, until none has a job.
 
-    def add_worker(*args: Any, **kwargs: Any) -> Any:
-        workers.append(make_worker(*args, **kwargs))
-        return workers[-1]
+    Args:
+        workers_of: returns a factory for each worker of a queue. By default, a queue has one, which runs ``handler``.
+    """
+    names = {queue.name for queue in queues}
 
-    async def work_on(some_queues: Sequence[Queue]) -> None:
-        nonlocal total
-        for queue in some_queues:
-            stats = await _run_workers(queue, handler, None, options, skip_delays, raise_errors, add_worker)
-            total = _sum_stats(total, stats)
+    def turns_of(queue: Queue) -> list[Turn]:
+        if workers_of is None:
+            return [(queue, partial(LoneWorker, queue, handler, options=run_options))]
+        return [(queue, make_worker) for make_worker in workers_of(queue, run_options)]
 
-    async with _test_run(handler, options, raise_errors) as options:
-        while True:
-            workers.clear()
-            await work_on(queues)
-            # The other queues are found only now, because the first worker has relayed the outbox.
-            await work_on(chosen_queues := await _find_chosen_queues(queues, handler))
-            if not any(worker._has_progressed for worker in workers) or len(queues) + len(chosen_queues) == 1:
-                return total
-            skip_delays = skip_delays is True  # a duration is skipped only once
+    async def find_chosen_queues() -> list[Turn]:
+        """Return the turns of newly chosen queues, except those that only earlier tests used."""
+        chosen = {name for app in Workload.of(handler).apps for name in app._chosen_queues} - names
+        found = [
+            queue for queue in map(queues[0].conn.queue, sorted(chosen)) if any(astuple(await queue.counts()))
+        ]
+        names.update(queue.name for queue in found)
+        return [turn for queue in found for turn in turns_of(queue)]
 
-
-async def _find_chosen_queues(queues: Sequence[Queue], handler: EachHandler) -> list[Queue]:
-    """Return the further queues that calls have chosen with ``using``, except those that only earlier tests used."""
-    names = {name for app in Workload.of(handler).apps for name in app._chosen_queues}
-    others = [queues[0].conn.queue(name) for name in sorted(names - {queue.name for queue in queues})]
-    return [queue for queue in others if any(astuple(await queue.counts()))]
+    async with _test_run(handler, options, raise_errors) as run_options:
+        turns = [turn for queue in queues for turn in turns_of(queue)]
+        return await take_turns(turns, skip_delays, raise_errors, MAX_IDLE_SKIPS, find_chosen_queues)
 
 
 async def run_until_empty(
@@ -234,56 +225,8 @@ async def _run_workers(
     make_worker: Callable[..., Any] = Worker,
 ) -> WorkerStats:
     """Run a worker until the queue is empty, and another after each skipped delay."""
-    remaining_ms = math.inf if skip_delays is True else to_ms(skip_delays or 0, "skip_delays")
-    total, idle_skips = WorkerStats(), 0
-    while True:
-        worker = make_worker(queue, handler, batch=batch, options=options)
-        await worker.run(until_empty=True)
-        stats: WorkerStats = worker.stats
-        total = _sum_stats(total, stats)
-        if raise_errors and stats.dead:
-            for letter in await queue.dead_letters.browse(1, newest=True):
-                raise Died(letter.id, letter.reason)
-        if not remaining_ms or (skipped_ms := await _skip_to_next_job(queue, remaining_ms)) is None:
-            return total
-        remaining_ms -= skipped_ms
-        idle_skips = 0 if stats.completed or stats.retried or stats.dead else idle_skips + 1
-        if idle_skips > MAX_IDLE_SKIPS and skip_delays is True:
-            raise EmqError(
-                f"skipped {MAX_IDLE_SKIPS} delays and no job finished; "
-                "limit the time, as in skip_delays=timedelta(hours=1)"
-            )
-
-
-async def _skip_to_next_job(queue: Queue, max_ms: float) -> int | None:
-    """Move every scheduled job's due time earlier by the same amount, so that the first job is due now.
-
-    Return that amount in milliseconds, which is limited to ``max_ms``.
-
-    Return ``None`` if no job is scheduled.
-    """
-    keys = Keyspace(queue.name)
-    due_ms_by_id = parse_scores(await queue.conn.command("ZRANGE", keys.schedule, 0, -1, "WITHSCORES"))
-    if not due_ms_by_id:
-        return None
-    step_ms = int(min(max_ms, max(0, min(due_ms_by_id.values()) - await queue.conn.clock(keys.base))))
-    zadd_args = [word for id, at_ms in due_ms_by_id.items() for word in (at_ms - step_ms, id)]
-    await queue.conn.command("ZADD", keys.schedule, "XX", *zadd_args)
-    return step_ms
-
-
-def _sum_stats(earlier: Stats, later: Stats) -> Stats:
-    """Return the later stats with the earlier counters added."""
-    sums: dict[str, Any] = {}
-    for field in fields(later):
-        before, after = getattr(earlier, field.name), getattr(later, field.name)
-        if isinstance(after, LeaseStats):
-            sums[field.name] = _sum_stats(before, after)
-        elif isinstance(after, dict):
-            sums[field.name] = dict(Counter(before) + Counter(after))
-        elif type(after) is int:
-            sums[field.name] = before + after
-    return replace(later, **sums)
+    turn = queue, partial(make_worker, queue, handler, batch=batch, options=options)
+    return await take_turns([turn], skip_delays, raise_errors, MAX_IDLE_SKIPS)
 
 
 class LocalRecords(JobRecords):

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import fields
+from typing import Any
 
 from ..connection.connector import Connector
 from ..outbox.database import Connection, Database
@@ -14,7 +15,7 @@ from ..outbox.relay import OutboxRelay
 from ..outbox.store import RunBlocking, Store
 from ..queue.declarations import Declarations
 from ..queue.jobs import Queue
-from ..results import Again, Unrunnable
+from ..results import Again, Claim, Unrunnable
 from ..worker.handlers import Outcomes
 from ..worker.job import HeldJob
 from ..worker.running.dispatcher import Work
@@ -24,7 +25,30 @@ from ..worker.workload import Workload
 
 
 class LoneWorker(Worker):
-    """A worker that is the only one of its queue."""
+    """A worker that no other runs beside.
+
+    Args:
+        owns: returns whether a payload is for this worker. The worker holds the other jobs until it ends, and then
+            returns them to their places. Their leases are not extended. They never get a start mark, so an expired
+            lease uses none of their attempts.
+    """
+
+    def __init__(self, *args: Any, owns: Callable[[bytes], bool] = lambda _: True, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self._owns = owns
+        self._foreign: list[Claim] = []
+
+    async def run(self, *, until_empty: bool = False) -> None:
+        """Run, and then release the foreign jobs."""
+        try:
+            await super().run(until_empty=until_empty)
+        finally:
+            if self._foreign:
+                await self._jobs.release_many(self._foreign)
+
+    def _dispatch(self, claims: Sequence[Claim], leased_at: float) -> None:
+        self._foreign += [claim for claim in claims if not self._owns(claim.payload)]
+        super()._dispatch([claim for claim in claims if self._owns(claim.payload)], leased_at)
 
     def _read_workload(self, handler: object) -> Workload:
         return _LoneWorkload.copy_of(Workload.of(handler))

@@ -1,61 +1,102 @@
-"""Lets the workers of different tasks share a test's queue, without touching each other's jobs."""
+"""Runs a test's workers one at a time, and skips delays on one clock for all their queues."""
 
 from __future__ import annotations
 
-import itertools
-from collections.abc import Callable, Sequence
+import math
+from collections import Counter, deque
+from collections.abc import Awaitable, Callable, Iterable
+from dataclasses import fields, replace
+from typing import Any, TypeAlias, TypeVar
 
+from ..durations import Duration, to_ms
+from ..errors import Died, EmqError
+from ..keys import Keyspace
+from ..queue.admin import parse_scores
 from ..queue.jobs import Queue
-from ..results import Claim
-from ..worker.handlers import EachHandler
-from ..worker.options import WorkerOptions, WorkerStats
-from . import _sum_stats
-from ._parts import LoneWorker
+from ..worker.options import LeaseStats, WorkerStats
+from ..worker.worker import Worker
+
+Stats = TypeVar("Stats", WorkerStats, LeaseStats)
+
+Turn: TypeAlias = tuple[Queue, Callable[[], Worker]]
+"""A queue, and a function that returns a new worker for it. Several turns may share a queue."""
 
 
-class SelectiveWorker(LoneWorker):
-    """Runs only its own jobs. It holds the others until it ends, and then returns them to their places.
-
-    Their leases are not extended. They never get a start mark, so an expired lease uses none of their attempts.
-
-    Args:
-        owns: returns whether a payload is for this worker.
-    """
-
-    def __init__(
-        self, queue: Queue, handler: EachHandler, options: WorkerOptions, owns: Callable[[bytes], bool]
-    ) -> None:
-        super().__init__(queue, handler, options=options)
-        self._owns = owns
-        self._foreign: list[Claim] = []
-
-    async def run(self, *, until_empty: bool = False) -> None:
-        """Run, and then release the foreign jobs."""
-        try:
-            await super().run(until_empty=until_empty)
-        finally:
-            if self._foreign:
-                await self._jobs.release_many(self._foreign)
-
-    def _dispatch(self, claims: Sequence[Claim], leased_at: float) -> None:
-        self._foreign += [claim for claim in claims if not self._owns(claim.payload)]
-        super()._dispatch([claim for claim in claims if self._owns(claim.payload)], leased_at)
-
-
-class Turns:
-    """Acts as one worker, but runs a new one from each factory in turn, until none of them finds a job."""
-
-    def __init__(self, factories: Sequence[Callable[[], SelectiveWorker]]) -> None:
-        self._factories = factories
-        self.stats = WorkerStats()
-        self._has_progressed = False
-
-    async def run(self, *, until_empty: bool) -> None:
-        """Return once every factory's worker has run since the last job."""
-        turns, turns_left = itertools.cycle(self._factories), len(self._factories)
+async def take_turns(
+    first_turns: Iterable[Turn],
+    skip_delays: bool | Duration,
+    raise_errors: bool,
+    max_idle_skips: int,
+    find_new_turns: Callable[[], Awaitable[list[Turn]]] | None = None,
+) -> WorkerStats:
+    """Run the workers in turn until none finds a job, then skip to the next delayed job, and repeat."""
+    remaining_ms = math.inf if skip_delays is True else to_ms(skip_delays or 0, "skip_delays")
+    turns, total, idle_skips = deque(first_turns), WorkerStats(), 0
+    while True:
+        turns_left, idle_skips = len(turns), idle_skips + 1
         while turns_left:
-            worker = next(turns)()
-            await worker.run(until_empty=until_empty)
-            self.stats = _sum_stats(self.stats, worker.stats)
-            self._has_progressed |= worker._has_progressed
-            turns_left = (len(self._factories) if worker._has_progressed else turns_left) - 1
+            queue, make_worker = turns[0]
+            turns.rotate(-1)
+            worker = make_worker()
+            await worker.run(until_empty=True)
+            stats = worker.stats
+            total = _sum_stats(total, stats)
+            if raise_errors and stats.dead:
+                for letter in await queue.dead_letters.browse(1, newest=True):
+                    raise Died(letter.id, letter.reason)
+            if stats.completed or stats.retried or stats.dead:
+                idle_skips = 0
+            # A job may have enqueued in any queue, so each of the other workers must look again.
+            turns_left = (len(turns) if worker._has_progressed else turns_left) - 1
+            if find_new_turns and (new_turns := await find_new_turns()):
+                turns += new_turns
+                turns_left = len(turns)
+        if not remaining_ms or (skip := await _skip_to_next_job(turns, remaining_ms)) is None:
+            return total
+        if idle_skips > max_idle_skips and skip_delays is True:
+            raise EmqError(
+                f"skipped {max_idle_skips} delays and no job finished; "
+                "limit the time, as in skip_delays=timedelta(hours=1)"
+            )
+        skipped_ms, index = skip
+        remaining_ms -= skipped_ms
+        turns.rotate(-index)  # real time passes too, so a slightly later job in another queue is soon due
+
+
+async def _skip_to_next_job(turns: Iterable[Turn], max_ms: float) -> tuple[int, int] | None:
+    """Move the scheduled jobs of every queue earlier by the same amount, so that the first job is due now.
+
+    Return that amount in milliseconds, which is limited to ``max_ms``, and the index of a turn of that job's queue.
+    Return ``None`` if no job is scheduled.
+    """
+    schedules, waits, clocks = [], [], {}
+    for index, (queue, _) in enumerate(turns):
+        conn, keys = queue.conn, Keyspace(queue.name)
+        if due_ms_by_id := parse_scores(await conn.command("ZRANGE", keys.schedule, 0, -1, "WITHSCORES")):
+            if conn not in clocks:  # a later reading would make a later queue's jobs look earlier
+                clocks[conn] = await conn.clock(keys.base)
+            schedules.append((conn, keys.schedule, due_ms_by_id))
+            waits.append((min(due_ms_by_id.values()) - clocks[conn], index))
+    if not waits:
+        return None
+    wait_ms, index = min(waits)
+    step_ms = int(min(max_ms, max(0, wait_ms)))
+    # Every schedule was read before this write, so one that two turns share is moved only once.
+    for conn, key, due_ms_by_id in schedules:
+        scores = [word for id, at_ms in due_ms_by_id.items() for word in (at_ms - step_ms, id)]
+        await conn.command("ZADD", key, "XX", *scores)
+    return step_ms, index
+
+
+def _sum_stats(earlier: Stats, later: Stats) -> Stats:
+    """Return the later stats with the earlier counters added."""
+    sums: dict[str, Any] = {}
+    for field in fields(later):
+        before, after = getattr(earlier, field.name), getattr(later, field.name)
+        if isinstance(after, LeaseStats):
+            sums[field.name] = _sum_stats(before, after)
+        elif isinstance(after, dict):
+            sums[field.name] = dict(Counter(before) + Counter(after))
+        elif type(after) is int:
+            sums[field.name] = before + after
+    return replace(later, **sums)

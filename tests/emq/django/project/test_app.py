@@ -10,6 +10,7 @@ from demo.jobs import app, count_rows, double, engine, hand_over
 from django.contrib.contenttypes.models import ContentType
 from django.test import TestCase
 from django.test.utils import setup_test_environment, teardown_test_environment
+from django.utils import timezone
 
 import emq
 from emq.django import RunTasksMixin
@@ -108,6 +109,20 @@ def test_run_tasks_needs_no_backend_for_an_app(run_tasks, settings):
     assert handle.result(60) == 2
     with pytest.raises(emq.errors.MalformedArgument):
         run_tasks(double)
+
+
+def test_skip_delays_has_one_clock_for_the_queues_of_both_kinds_of_task(run_tasks):
+    def add_in(days, queue):
+        return tasks.add.using(queue_name=queue, run_after=timezone.now() + timedelta(days=days)).enqueue(1)
+
+    results = [add_in(1, "default"), add_in(2, "bulk-mail"), add_in(4, "default"), add_in(6, "bulk-mail")]
+    early, late = (double.using(queue="other", delay=timedelta(days=days)).enqueue(1) for days in (3, 7))
+
+    run_tasks(app, skip_delays=timedelta(days=5))
+
+    *started, not_started = [tasks.add.get_result(result.id).started_at for result in results]
+    assert (started, not_started) == (sorted(started), None)
+    assert (early.status(), late.status()) == ("completed", "scheduled")
 
 
 class AppTests(RunTasksMixin, TestCase):

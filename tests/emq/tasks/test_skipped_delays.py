@@ -1,0 +1,98 @@
+"""``skip_delays`` moves one clock for all the queues of an app."""
+
+from __future__ import annotations
+
+import random
+from datetime import UTC, datetime, timedelta
+from itertools import pairwise
+
+import pytest
+
+import emq
+
+pytestmark = pytest.mark.slow
+
+app = emq.App("redis://queue.example")  # the fixture redirects it
+app.queue("reports")
+
+QUEUES = ("mail", "reports", "chosen")
+
+ran: list[str] = []
+
+
+@app.task(queue="mail")
+def note(name: str, steps: tuple[tuple[str, str, int], ...] = ()) -> None:
+    """Record a run, and enqueue the next of the steps, each of which is a name, a queue and a delay in hours."""
+    ran.append(name)
+    if steps:
+        start(*steps)
+
+
+@app.task(queue="mail")
+def postpone() -> None:
+    raise emq.Later(timedelta(hours=2))
+
+
+def start(*steps: tuple[str, str, int]) -> None:
+    name, queue, hours = steps[0]
+    note.using(queue=queue, delay=timedelta(hours=hours)).enqueue(name, steps[1:])
+
+
+@pytest.fixture(autouse=True)
+def _nothing_has_run() -> None:
+    ran.clear()
+
+
+def test_jobs_run_in_the_order_in_which_they_are_due_in_any_queue(emq_worker) -> None:
+    start(("in two weeks", "mail", 14 * 24))
+    start(("tomorrow", "reports", 24))
+    start(("next week", "chosen", 7 * 24))
+
+    assert emq_worker(app, skip_delays=True).completed == 3
+    assert ran == ["tomorrow", "next week", "in two weeks"]
+
+
+@pytest.mark.parametrize("queues", [("mail", "reports"), ("reports", "mail"), ("mail", "chosen")])
+def test_a_delay_counts_from_the_moment_of_its_enqueue(emq_worker, queues: tuple[str, str]) -> None:
+    start(("at 2", queues[0], 2), ("at 4", queues[1], 2), ("at 6", queues[0], 2))
+
+    emq_worker(app, skip_delays=timedelta(hours=3))
+    assert ran == ["at 2"]
+    emq_worker(app, skip_delays=timedelta(hours=2))
+    assert ran == ["at 2", "at 4"]
+
+
+@pytest.mark.parametrize("queues", [("mail", "reports"), ("reports", "mail")])
+def test_the_queue_of_the_earliest_job_goes_first(emq_worker, queues: tuple[str, str]) -> None:
+    # The second job is due a millisecond later, so it is also due by the time that a worker has started.
+    at = datetime.now(UTC) + timedelta(hours=4)
+    note.using(queue=queues[0], at=at).enqueue("first")
+    note.using(queue=queues[1], at=at + timedelta(milliseconds=1)).enqueue("second")
+
+    emq_worker(app, skip_delays=True)
+
+    assert ran == ["first", "second"]
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("seed", range(3))
+def test_random_chains_run_as_they_would_in_real_time(emq_worker, seed: int) -> None:
+    rng = random.Random(seed)
+    hours = rng.sample(range(2, 100, 2), 12)
+    for chain in (sorted(hours[index::3]) for index in range(3)):
+        start(*((str(at), rng.choice(QUEUES), at - before) for before, at in pairwise([0, *chain])))
+
+    for before, now in pairwise([0, 25, 51, 101]):
+        emq_worker(app, skip_delays=timedelta(hours=now - before))
+        assert ran == [str(at) for at in sorted(hours) if at < now]
+
+
+def test_a_job_that_finishes_in_any_queue_resets_the_count_of_idle_skips(emq_worker, monkeypatch) -> None:
+    monkeypatch.setattr("emq.testing.MAX_IDLE_SKIPS", 2)
+    postpone.enqueue()
+    start(("at 3", "reports", 3), ("at 7", "reports", 4))
+
+    with pytest.raises(emq.EmqError, match="limit the time"):
+        emq_worker(app, skip_delays=True)
+
+    assert ran == ["at 3", "at 7"]
