@@ -102,10 +102,10 @@ test-lowest: $(VENV)/tests previous-release ## Run the quick tests and flows on 
 	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) --deselect $(PINS_TEST) $(ARGS)
 
 # emq's floors are lower than the game's, so they override the pins. The tests also need the SDK that matches
-# OpenTelemetry's API, and a Click that gives the oldest Typer no warnings.
+# OpenTelemetry's API, a Click that gives the oldest Typer no warnings, and the oldest asgiref that Django allows.
 test-lowest-emq: $(VENV)/tests ## Run emq's tests on the lowest dependency versions that packaging/emq allows, in every extra.
 	@$(UV) venv --clear --python $(or $(WITH),$(BIN)/python) build/$@
-	@{ grep -o '"[a-z][][a-z-]*>=[0-9a-z.]*' packaging/emq/pyproject.toml | sed 's/"//; s/>=/==/'; echo 'opentelemetry-sdk>=1'; echo 'click>=8.3'; } \
+	@{ grep -o '"[a-z][][a-z-]*>=[0-9a-z.]*' packaging/emq/pyproject.toml | sed 's/"//; s/>=/==/'; echo 'opentelemetry-sdk>=1'; echo 'click>=8.3'; echo 'asgiref==3.8.1'; } \
 		| $(UV) pip compile --python build/$@ --resolution lowest-direct --no-strip-extras -o build/$@/floors.txt - >/dev/null
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e . --override build/$@/floors.txt
 	@build/$@/bin/python $(call TESTS_MARKED,not whole_system) -p tests.support.old_libraries $(if $(NAMED),,tests/emq) $(ARGS)

@@ -20,6 +20,7 @@ from ..app.running.handler import cannot_run
 from ..app.running.runner import Runner
 from ..errors import EmqError, LeaseLost
 from ..results import Again, Dead, Later, Result, described
+from ..worker.integrations.django_state import with_own_state
 from ..worker.job import HeldJob
 from ..worker.running.slots import start_with
 from ..worker.settling.fates import Fate, fate_of
@@ -69,7 +70,8 @@ class DjangoRunner(Runner):
     async def report_death(self, queue: str, job_id: str, record: Record) -> None:
         """Send ``task_finished`` for a dead letter."""
         task = record.call.enqueued_task(self._declared, queue)
-        await self.in_thread(functools.partial(send_death, task, job_id, record))
+        report = functools.partial(send_death, task, job_id, record)
+        await asyncio.ensure_future(with_own_state(self.in_thread, report))  # a task has a context of its own
 
     def invoke(self, job: HeldJob, values: Execution) -> Any:
         return values.run_async() if self.task.is_async else values.run_sync()

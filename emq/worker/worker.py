@@ -29,7 +29,7 @@ from .claiming import isolation
 from .claiming.starter import Starter
 from .claiming.waiting import Waiting
 from .handlers import BatchHandler, EachHandler
-from .integrations import flask_contexts, sentry
+from .integrations import django_state, flask_contexts, sentry
 from .job import JobRecords
 from .leasing.lease import Lease
 from .leasing.lease_gate import LeaseGate
@@ -148,7 +148,8 @@ class Worker:
             self._jobs, self._retries, self._on_settled, self._publisher, self._death_reporter.add
         )
         policies = Policies(self._options, any_handler, self._workload)
-        middleware = [*sentry.middleware(), *job_log.middleware(), *options.middleware]
+        own_middleware = [*django_state.middleware(), *options.middleware] if options.middleware else []
+        middleware = [*sentry.middleware(), *job_log.middleware(), *own_middleware]
         self._finishing: Finishing | None = None
         if (must_finish := self._workload.must_finish(options.rerun_interrupted)) is not None:
             self._finishing = Finishing(

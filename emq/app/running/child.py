@@ -18,7 +18,7 @@ import signal
 import socket
 import sys
 from collections.abc import Awaitable, Callable
-from functools import cache
+from functools import cache, partial
 from types import ModuleType
 from typing import Any, cast
 
@@ -28,6 +28,7 @@ from ...support.escaping import SafeFormatter
 from ...support.output import LOG_LAYOUT_WITH_PID, print_promptly
 from ...support.subprocesses import die_with_parent
 from ...worker.integrations.django_connections import call_with_fresh_connections, with_fresh_connections
+from ...worker.integrations.django_state import call_with_own_state
 from ...worker.integrations.flask_contexts import note_inherited, own_context
 from ..arguments import parse_payload
 from ..definition import Task
@@ -125,7 +126,7 @@ def _run(runner: Runner, payload: bytes) -> bytes:
     try:
         with own_context():
             work = runner.outcome(cast("Any", None), runner.read(parse_payload(payload)[1]))
-            outcome = asyncio.run(work) if runner.task.is_async else run_now(work)
+            outcome = call_with_own_state(partial(asyncio.run if runner.task.is_async else run_now, work))
         return encode_returned(outcome)
     except BaseException as error:
         return encode_raised(error)

@@ -16,6 +16,7 @@ from ...results import DONE, Again, Later, take_doubtful_ms
 from ...support.background import is_async
 from ...worker.handlers import with_middleware
 from ...worker.integrations.django_connections import call_with_fresh_connections, with_fresh_connections
+from ...worker.integrations.django_state import reveal_state, with_own_state
 from ...worker.integrations.flask_contexts import is_inherited, own_context
 from ...worker.job import HeldJob
 from ...worker.policy import JobPolicy
@@ -54,8 +55,8 @@ class Runner:
     def run(self, job: HeldJob, values: Any) -> Awaitable[object]:
         """Return the outcome of a job with these decoded arguments, as the async middleware leaves it."""
         if not self._layers:
-            return self.outcome(job, values)
-        return with_middleware(lambda job: self.outcome(job, values), self._layers)(job)
+            return with_own_state(self.outcome, job, values)
+        return with_own_state(with_middleware(lambda job: self.outcome(job, values), self._layers), job)
 
     async def outcome(self, job: HeldJob, values: Any) -> object:
         """Call the task, and encode its return value."""
@@ -87,9 +88,9 @@ class Runner:
         loop, context = asyncio.get_running_loop(), copy_context()
         context.run(worker_loop.set, loop)
         if in_test_thread := self._workload and self._workload.in_test_thread:
-            value = await in_test_thread(partial(context.run, function))
+            value = await in_test_thread(partial(context.run, _call_here, function))
         else:
-            value = await loop.run_in_executor(None, context.run, call_with_fresh_connections, function)
+            value = await loop.run_in_executor(None, context.run, _call_in_worker_thread, function)
         # An async function inside a synchronous decorator looks synchronous, but returns an awaitable.
         return await with_fresh_connections(value) if inspect.isawaitable(value) else value
 
@@ -114,3 +115,13 @@ class Runner:
             for make_context in self._contexts:
                 stack.enter_context(make_context(job))
             return cast("contextlib.ExitStack[bool]", stack.pop_all())
+
+
+def _call_here(function: Callable[[], object]) -> object:
+    reveal_state()
+    return function()
+
+
+def _call_in_worker_thread(function: Callable[[], object]) -> object:
+    reveal_state()
+    return call_with_fresh_connections(function)

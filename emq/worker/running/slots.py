@@ -39,7 +39,7 @@ class Slot:
             ``time.monotonic()``.
     """
 
-    __slots__ = ("on_policy", "on_start", "open", "pool", "resumed_at", "task", "threads")
+    __slots__ = ("after_threads", "on_policy", "on_start", "open", "pool", "resumed_at", "task", "threads")
 
     task: asyncio.Task[None]
     on_policy: Callable[[Slot, HeldJob, JobPolicy], Awaitable[HeldJob]]
@@ -49,6 +49,7 @@ class Slot:
         self.pool: SlotPool = pool
         self.open: bool = True
         self.threads: int = 0
+        self.after_threads: tuple[Callable[[], None], ...] = ()
         self.resumed_at: float = 0.0
 
     @property
@@ -124,6 +125,14 @@ def start_with(first_checkpoint: Awaitable[bool]) -> Awaitable[object]:
     return first_checkpoint if slot is None else slot.on_start(slot, first_checkpoint)
 
 
+def after_threads(callback: Callable[[], None]) -> None:
+    """Call ``callback`` once no thread is running a blocking call of the current job, which may be at once."""
+    if (slot := _current_slot.get()) is not None and slot.threads:
+        slot.after_threads = (*slot.after_threads, callback)
+    else:
+        callback()
+
+
 def slot_for_task(task: asyncio.Task[Any]) -> Slot | None:
     """Return the slot that a task belongs to. For tasks that a handler creates, this needs Python 3.12 or later."""
     if task not in _slot_by_task and hasattr(task, "get_context"):
@@ -184,6 +193,10 @@ class SlotPool:
     def _on_thread_done(self, slot: Slot) -> None:
         slot.threads -= 1
         slot.resumed_at = time.monotonic()
+        if slot.after_threads and not slot.threads:
+            callbacks, slot.after_threads = slot.after_threads, ()
+            for callback in callbacks:
+                callback()
         self._free_if_unused(slot)
 
     def _free_if_unused(self, slot: Slot) -> None:

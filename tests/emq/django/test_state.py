@@ -1,0 +1,221 @@
+"""Each job starts with what Django had at startup, changes nothing for other jobs, and borrows its caches."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+from types import SimpleNamespace
+
+import pytest
+from asgiref.sync import sync_to_async
+from django.core.cache import cache, caches
+from django.core.cache.backends.locmem import LocMemCache
+from django.test import override_settings
+from django.urls import get_script_prefix, get_urlconf, set_script_prefix, set_urlconf
+from django.utils import timezone, translation
+
+import emq
+from emq.worker.integrations import django_cache_loans
+from tests.emq.django.in_process import django_handler, django_project, django_task
+from tests.support.steps import age_calls
+from tests.support.waiting import running, until
+
+pytestmark = pytest.mark.slow
+
+kinds = pytest.mark.parametrize("kind", ["def", "async"])
+
+
+class Counted(LocMemCache):
+    created: list[Counted]
+
+    def __init__(self, name, params):
+        super().__init__(name, params)
+        self.name, self.closed = name, 0
+        self.created.append(self)
+
+    def close(self, **_):
+        self.closed += 1
+
+
+def caches_named(name: str):
+    return override_settings(CACHES={"default": {"BACKEND": f"{__name__}.Counted", "LOCATION": name}})
+
+
+@pytest.fixture
+def app(valkey_url, queue, monkeypatch):
+    monkeypatch.setattr(Counted, "created", [], raising=False)
+    with django_project(valkey_url, [queue], None), caches_named("first"):
+        yield emq.App(valkey_url)
+
+
+def define(app, queue, kind, body, **options):
+    """Define a task that calls ``body`` in a thread, as each kind of task does its blocking work."""
+
+    def plain() -> None:
+        body()
+
+    async def asynchronous() -> None:
+        await sync_to_async(body)()
+
+    return app.task(queue=queue, attempts=1, **options)(plain if kind == "def" else asynchronous)
+
+
+async def work(jobs, app, task, count, **options) -> None:
+    await jobs.enqueue_many([task.job() for _ in range(count)])
+    await emq.Worker(jobs, emq.tasks(app), options=emq.WorkerOptions(**options)).run(until_empty=True)
+    assert not await jobs.dead_letters.browse()
+
+
+def read_state():
+    return (
+        translation.get_language(),
+        timezone.get_current_timezone_name(),
+        get_script_prefix(),
+        get_urlconf(),
+    )
+
+
+def set_state(language, zone, prefix, urlconf):
+    translation.activate(language)
+    timezone.activate(zone)
+    set_script_prefix(prefix)
+    set_urlconf(urlconf)
+
+
+@kinds
+@pytest.mark.parametrize("through", ["app", "django"])
+@pytest.mark.sampled(4)
+async def test_a_job_starts_with_what_startup_set_and_leaks_nothing(app, jobs, kind, through):
+    startup, seen = ("de", "Europe/Berlin", "/shop/", "shop.urls"), []
+
+    def body():
+        seen.append(read_state())
+        set_state("fr", "Europe/Paris", "/other/", "other.urls")
+
+    async def change_state():
+        await sync_to_async(body)()
+        translation.activate("es")
+
+    async def start_and_work():
+        set_state(*startup)
+        if through == "app":
+            await work(jobs, app, define(app, jobs.name, kind, body), 3, concurrency=1)
+        else:
+            task = django_task(body if kind == "def" else change_state, queue_name=jobs.name)
+            for _ in range(3):
+                await task.aenqueue()
+            options = emq.WorkerOptions(concurrency=1)
+            await emq.Worker(jobs, django_handler(), options=options).run(until_empty=True)
+        return read_state()
+
+    assert [await asyncio.create_task(start_and_work()), *seen] == [startup] * 4
+
+
+@kinds
+async def test_the_url_prefix_is_set_even_if_the_worker_did_not_inherit_it(app, jobs, kind):
+    seen = []
+
+    with override_settings(FORCE_SCRIPT_NAME="/shop"):
+        await work(jobs, app, define(app, jobs.name, kind, lambda: seen.append(get_script_prefix())), 1)
+
+    assert seen == ["/shop/"]
+
+
+@kinds
+@pytest.mark.parametrize("where", ["app", "worker"])
+async def test_a_middleware_s_language_and_cache_reach_its_job_only(app, jobs, kind, where):
+    seen, languages, barrier = [], ["de", "fr"], threading.Barrier(2)
+
+    async def localize(job, call_next):
+        with translation.override(language := languages.pop()):
+            cache.set(language, 1)
+            return await call_next(job)
+
+    def body():
+        barrier.wait(90)
+        seen.append((translation.get_language(), cache.get(translation.get_language())))
+        barrier.wait(90)
+
+    translation.activate("es")
+    app = emq.App(jobs.conn.url, middleware=[localize]) if where == "app" else app
+    await work(jobs, app, define(app, jobs.name, kind, body), 2, middleware=[localize] * (where == "worker"))
+
+    assert sorted(seen) == [("de", 1), ("fr", 1)]
+    assert len(Counted.created) == 2
+
+
+@kinds
+@pytest.mark.parametrize("used_at_startup", [False, True])
+@pytest.mark.sampled(4)
+async def test_running_jobs_never_share_a_backend_and_later_ones_reuse_them(app, jobs, kind, used_at_startup):
+    barrier, users = threading.Barrier(3), []
+    if used_at_startup:
+        cache.get("key")
+
+    def body():
+        users.append(cache.get.__self__)
+        barrier.wait(90)
+
+    await work(jobs, app, define(app, jobs.name, kind, body), 12, concurrency=3)
+
+    assert len(Counted.created) == 3
+    assert [len(set(users[start : start + 3])) for start in range(0, 12, 3)] == [3] * 4
+
+
+async def test_a_job_that_uses_no_cache_creates_no_backend(app, jobs):
+    await work(jobs, app, define(app, jobs.name, "def", lambda: None), 2)
+
+    assert Counted.created == []
+
+
+async def test_overridden_settings_take_effect(app, jobs):
+    names = []
+    task = define(app, jobs.name, "def", lambda: names.append(caches["default"].name))
+
+    await work(jobs, app, task, 2, concurrency=1)
+    with caches_named("second"):
+        await work(jobs, app, task, 1)
+    await work(jobs, app, task, 1)
+
+    assert names == ["first", "first", "second", "first"]
+
+
+@kinds
+async def test_a_backend_returns_when_the_thread_of_a_timed_out_job_has_ended(app, jobs, kind, monkeypatch):
+    monkeypatch.setattr("emq.worker.running.dispatcher.CANCEL_TIMEOUT_S", 0)
+    end, users = threading.Event(), []
+
+    def body():
+        users.append(cache.get.__self__)
+        if len(users) == 1:
+            end.wait(90)
+
+    task = define(app, jobs.name, kind, body, timeout=600_000)
+    async with running(emq.Worker(jobs, emq.tasks(app))) as worker:
+        try:
+            await jobs.enqueue(*task.job())
+            await until(lambda: users)
+            age_calls(worker, 600)
+            await until(lambda: worker.stats.overdue or worker.stats.dead)
+            await jobs.enqueue(*task.job())
+            await until(lambda: worker.stats.completed)
+        finally:
+            end.set()
+        await until(lambda: len(django_cache_loans._pool.idle["default"]) == 2)
+
+    assert users[0] is not users[1]
+
+
+@pytest.mark.parametrize("used_at_startup", [False, True])
+async def test_a_backend_may_close_its_connection_now_and_then(app, jobs, monkeypatch, used_at_startup):
+    clock = SimpleNamespace(now=0)
+    monkeypatch.setattr(django_cache_loans, "time", SimpleNamespace(monotonic=lambda: clock.now))
+    if used_at_startup:
+        cache.get("key")
+    task, closed = define(app, jobs.name, "def", lambda: cache.get("key")), []
+
+    for clock.now in (0, 1, 60, 61):
+        await work(jobs, app, task, 1)
+        closed.append(Counted.created[0].closed)
+
+    assert closed == [0, 0, 1, 1]
