@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import time
+from concurrent.futures import Future
 from functools import partial
 from typing import Any
 from weakref import WeakKeyDictionary
@@ -38,7 +39,12 @@ class CacheLoan:
 
     A backend that the worker's context already has is lent first, so that a job sees what startup or a test did to it.
     If none is free, one is created when the job first uses that cache.
+
+    Attributes:
+        last_call: a call in another thread that may outlive the job.
     """
+
+    last_call: Future[Any] | None = None
 
     def __init__(self) -> None:
         from django.core.cache import caches
@@ -62,7 +68,13 @@ class CacheLoan:
             _close_if_due(backend)
 
     def give_back(self) -> None:
-        """Call this once nothing of the job can use its backends any more."""
+        """Make the backends available again. Call this once nothing but `last_call` can use them."""
+        if self.last_call is None:
+            self._release()
+        else:
+            self.last_call.add_done_callback(self._release)
+
+    def _release(self, _: object = None) -> None:
         self._pool.borrowed.difference_update(self._borrowed)
         for alias, backend in self._taken:
             self._pool.idle.setdefault(alias, []).append(backend)

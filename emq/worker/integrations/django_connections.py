@@ -6,6 +6,7 @@ never loads Django: it does nothing until the application has imported ``django.
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import functools
 import logging
@@ -13,6 +14,8 @@ import sys
 from collections.abc import Awaitable, Callable, Iterator
 from contextvars import ContextVar
 from typing import Any, TypeVar
+
+from .django_state import wait_for_sync_thread
 
 T = TypeVar("T")
 
@@ -119,6 +122,9 @@ async def _run_in_own_context(call: Awaitable[T]) -> T:
         async with ThreadSensitiveContext():
             try:
                 return await call
+            except asyncio.CancelledError:
+                wait_for_sync_thread()
+                raise
             finally:
                 if opened:  # a task that never used the database needs no thread
                     await sync_to_async(_close_opened)(opened)

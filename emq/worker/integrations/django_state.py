@@ -23,23 +23,32 @@ from .django_cache_loans import CacheLoan
 
 T = TypeVar("T")
 
-_has_own_state: ContextVar[bool] = ContextVar("emq_django_state", default=False)
+_current_loan: ContextVar[CacheLoan | None] = ContextVar("emq_django_caches", default=None)
 
 
 def with_own_state(function: Callable[..., Awaitable[T]], *args: Any) -> Awaitable[T]:
     """Call a job's handler, with its own state if the application uses Django. Call this in the job's context."""
-    if "django.conf" in sys.modules and not _has_own_state.get() and _is_configured():
+    if "django.conf" in sys.modules and _current_loan.get() is None and _is_configured():
         return _call_with_own_state(function, *args)
     return function(*args)
 
 
 async def _call_with_own_state(function: Callable[..., Awaitable[T]], *args: Any) -> T:
-    token, loan = _has_own_state.set(True), _take_state()
+    token = _current_loan.set(loan := _take_state())
     try:
         return await function(*args)
     finally:
-        _has_own_state.reset(token)
+        _current_loan.reset(token)
         after_threads(loan.give_back)
+
+
+def wait_for_sync_thread() -> None:
+    """Keep a cancelled job's caches until its calls of ``sync_to_async`` have ended, which its slot does not track."""
+    from asgiref.sync import SyncToAsync
+
+    executor = SyncToAsync.context_to_thread_executor.get(SyncToAsync.thread_sensitive_context.get())
+    if executor is not None and (loan := _current_loan.get()) is not None:
+        loan.last_call = executor.submit(int)  # the executor has one thread, so this ends after the others
 
 
 def middleware() -> list[Callable[..., Awaitable[object]]]:

@@ -107,5 +107,5 @@ def test_no_task_fails_and_sockets_and_threads_stay_flat(project, names, command
     )
     assert (int(client.get(":1:served")), client.info("stats")["rejected_connections"]) == (count, 0)
     assert connections <= 2 + 3 + SLOTS  # the manual's formula
-    assert files <= 60 + 4 * SLOTS  # each slot has a connection to the database and to each cache
+    assert files <= 60 + (10 if names == ["in_process"] else 4) * SLOTS  # a slot connects to each neighbour
     assert threads <= 15 + 2 * SLOTS

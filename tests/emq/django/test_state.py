@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import threading
+from datetime import timedelta
 from types import SimpleNamespace
 
+import asgiref
 import pytest
 from asgiref.sync import sync_to_async
 from django.core.cache import cache, caches
@@ -13,6 +15,7 @@ from django.core.cache.backends.locmem import LocMemCache
 from django.test import override_settings
 from django.urls import get_script_prefix, get_urlconf, set_script_prefix, set_urlconf
 from django.utils import timezone, translation
+from packaging.version import parse
 
 import emq
 from emq.worker.integrations import django_cache_loans
@@ -190,7 +193,10 @@ async def test_a_backend_returns_when_the_thread_of_a_timed_out_job_has_ended(ap
         if len(users) == 1:
             end.wait(90)
 
-    task = define(app, jobs.name, kind, body, timeout=600_000)
+    if kind == "async" and parse(asgiref.__version__) < parse("3.14"):
+        pytest.skip("an older asgiref may block the event loop until the thread has ended")
+
+    task = define(app, jobs.name, kind, body, timeout=timedelta(minutes=10))
     async with running(emq.Worker(jobs, emq.tasks(app))) as worker:
         try:
             await jobs.enqueue(*task.job())
