@@ -6,6 +6,7 @@ import asyncio
 import random
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass
 from enum import Enum
 from functools import partial
 from typing import Literal, NamedTuple, TypeAlias, cast
@@ -146,7 +147,8 @@ async def _complete(jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answ
     return await jobs.complete_many(endings, _results_of(endings))
 
 
-class _CompleteAndKeep(NamedTuple):
+@dataclass(frozen=True, slots=True)
+class _CompleteAndKeep:
     """Completes jobs whose results or ids are not kept for the queue's usual time. Equal senders share a batch."""
 
     result_ms: int
