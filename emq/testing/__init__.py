@@ -47,7 +47,7 @@ from ..worker.options import MAX_ATTEMPTS, WorkerOptions, WorkerStats
 from ..worker.worker import Worker
 from ..worker.workload import Workload
 from ._parts import LoneWorker
-from ._turns import Turn, take_turns
+from ._turns import Stats, Turn, take_turns  # noqa: F401 - an earlier release had Stats here
 
 LEASE_S = 3_600.0
 

@@ -62,6 +62,16 @@ def test_a_delay_counts_from_the_moment_of_its_enqueue(emq_worker, queues: tuple
     assert ran == ["at 2", "at 4"]
 
 
+def test_jobs_without_a_delay_run_before_any_more_time_is_skipped(emq_worker) -> None:
+    start(("at 1", "reports", 1), ("second", "mail", 0), ("third", "reports", 0), ("fourth", "mail", 0))
+    start(("at 2", "reports", 2))
+    start(("at 3", "mail", 3))
+
+    emq_worker(app, skip_delays=timedelta(hours=3, minutes=30))
+
+    assert ran == ["at 1", "second", "third", "fourth", "at 2", "at 3"]
+
+
 @pytest.mark.parametrize("queues", [("mail", "reports"), ("reports", "mail")])
 def test_the_queue_of_the_earliest_job_goes_first(emq_worker, queues: tuple[str, str]) -> None:
     # The second job is due a millisecond later, so it is also due by the time that a worker has started.
