@@ -205,9 +205,8 @@ class Supervisor:
                 extra={"event_key": "emq.work.script_skipped"},
             )
         self._has_warned_of_script = True
-        if (
-            not self._first_started.is_set()
-        ):  # a script that has worked before may work again, as after a deploy
+        # A script that has worked before may work again, as after the next deploy.
+        if not self._first_started.is_set():
             self._script = ()
 
     async def _run_process(self, index: int, run: _ProcessRun, script: tuple[str, ...]) -> None:
