@@ -122,7 +122,7 @@ class Declarer:
                     self._declarations.log.info(
                         "the schedules and limits of %s are up to date again",
                         self._queue,
-                        extra={"event_key": "emq.server.recovered"},
+                        extra={"event_key": "emq.declarations.recovered"},
                     )
                 was_refused = False
             self._retries.succeeded("declaring")

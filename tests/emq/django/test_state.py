@@ -127,7 +127,7 @@ async def test_the_url_prefix_is_set_even_if_the_worker_did_not_inherit_it(app, 
 @kinds
 @pytest.mark.parametrize("where", ["app", "worker"])
 async def test_a_middleware_s_language_and_cache_reach_its_job_only(app, jobs, kind, where):
-    seen, languages, barrier = [], ["de", "fr"], threading.Barrier(2)
+    seen, languages, barrier = [], ["de", "fr"] * 2, threading.Barrier(2)
 
     async def localize(job, call_next):
         with translation.override(language := languages.pop()):
@@ -141,9 +141,10 @@ async def test_a_middleware_s_language_and_cache_reach_its_job_only(app, jobs, k
 
     translation.activate("es")
     app = emq.App(jobs.conn.url, middleware=[localize]) if where == "app" else app
-    await work(jobs, app, define(app, jobs.name, kind, body), 2, middleware=[localize] * (where == "worker"))
+    task = define(app, jobs.name, kind, body)
+    await work(jobs, app, task, 4, concurrency=2, middleware=[localize] * (where == "worker"))
 
-    assert sorted(seen) == [("de", 1), ("fr", 1)]
+    assert sorted(seen) == [("de", 1)] * 2 + [("fr", 1)] * 2
     assert len(Counted.created) == 2
 
 

@@ -34,6 +34,9 @@ async def lengthen_ring(queue: emq.Queue, busy: int = 250) -> list[str]:
     return groups(busy)
 
 
+async def do_nothing(job: emq.HeldJob) -> None: ...
+
+
 async def count_searches(conn: emq.Connector) -> int:
     info = await read_info(conn, "commandstats")
     return count_of(info, "cmdstat_lpos") + count_of(info, "cmdstat_lrem")
@@ -86,7 +89,7 @@ async def test_a_worker_promotes_all_due_retries_without_waiting_for_ticks(real,
     await real.queue(queue).admin.pause()
     options = emq.WorkerOptions(beat_ms=3_600_000)
 
-    async with running(emq.Worker(real.queue(queue), asyncio.sleep, options=options)) as worker:
+    async with running(emq.Worker(real.queue(queue), do_nothing, options=options)) as worker:
         await until(lambda: worker.stats.promoted == 9)
 
 
@@ -118,6 +121,48 @@ async def test_a_low_priority_lane_that_is_listed_twice_does_not_stall_claims(re
     assert [claim.id for claim in claims] == [id]
 
 
+async def test_a_priority_lane_that_a_long_ring_has_lost_is_served_without_dropping_another(real, queue):
+    lanes, high, many = real.queue(queue).lanes, emq.group("PRI", 1), groups(250)
+    await lanes.enqueue_many([(group, emq.mint("JOB"), b"x") for group in (*many, high, high)])
+    await real.command("LREM", Keyspace(queue).ring, 0, high)
+
+    claims, _ = await lanes.claim_any_and_look(1, first="priority")
+
+    assert [claim.group for claim in claims] == [high]
+    assert await ring_faults(real, queue) == []
+
+
+async def test_low_priority_lanes_wait_however_often_the_others_pass_them(real, queue):
+    lanes = real.queue(queue).lanes
+    for group, count in ((emq.group("PRI", -1), 1), (A, 18), (emq.group("PRI", -2), 1)):
+        await fill(lanes, group, count)
+    await lanes.weight(A, 11)  # the first round then leaves the lane in the ring, between the other two
+
+    claims, _ = await lanes.claim_any_and_look(20, first="priority")
+
+    assert [claim.group for claim in claims] == [A] * 18 + [emq.group("PRI", -1), emq.group("PRI", -2)]
+
+
+async def test_a_repair_that_stops_early_on_its_first_page_goes_on(real, queue):
+    await lengthen_ring(real.queue(queue), busy=1)
+
+    await Scenes(real.queue(queue), 5).orphans()
+
+
+async def test_until_empty_waits_for_due_retries_that_one_promotion_leaves(real, queue, monkeypatch):
+    monkeypatch.setattr("emq.worker.upkeep.maintenance.Maintenance.run", lambda _: asyncio.Event().wait())
+    monkeypatch.setattr("emq.queue.core.MOVE_SLICE", 1)
+    jobs = real.queue(queue)
+    await jobs.lanes.pause(A)
+    for group in (A, A, B):
+        await jobs.lanes.enqueue_in(group, emq.mint("JOB"), b"", 0)
+    worker = emq.Worker(jobs, do_nothing, options=emq.WorkerOptions(beat_ms=10))
+
+    await worker.run(until_empty=True)
+
+    assert worker.stats.completed == 1
+
+
 @pytest.mark.parametrize("busy", [0, 1_200], ids=["empty queue", "more busy lanes than one call counts"])
 async def test_looking_at_a_queue_costs_the_same_whatever_its_empty_ordered_lanes(real, queue, busy):
     jobs, keys, costs = real.queue(queue), Keyspace(queue), []
@@ -143,15 +188,17 @@ async def test_lanes_that_only_another_client_wrote_are_counted_in_slices(real, 
     monkeypatch.setattr(lane_index, "NAMES_SLICE", 100)
     jobs, keys, others = real.queue(queue), Keyspace(queue), [emq.group("ACC", n) for n in range(busy)]
     lost = emq.group("PLR", 4)
-    await jobs.lanes.pause(A)
+    for group in (A, paused := emq.group("PLR", 5)):
+        await jobs.lanes.pause(group)
+    others.append(paused)
     for group in (B, lost):
         await jobs.lanes.limit(group, 1)
     await fill(jobs.lanes, B, 2)
     await jobs.lanes.claim()
-    await jobs.lanes.enqueue_many(zip([A, C, lost, *others], ids(busy + 3), [b""] * (busy + 3), strict=True))
+    await jobs.lanes.enqueue_many(zip([A, C, lost, *others], ids(busy + 4), [b""] * (busy + 4), strict=True))
     await real.command("LREM", keys.ring, 0, lost)
     await real.command("DEL", keys.groups)
 
-    assert (await jobs.counts()).in_lanes == busy + 4
+    assert (await jobs.counts()).in_lanes == busy + 5
     assert await jobs.lanes.depths() == dict.fromkeys([A, B, C, lost, *others], 1)
-    assert (await jobs.lanes.groups())[: busy + 1] == [C, *others]
+    assert (await jobs.lanes.groups())[: busy + 1] == [C, *others[:-1]]

@@ -112,6 +112,31 @@ async def test_a_repeat_that_cannot_fire_does_not_make_delayed_jobs_wait_for_tic
     assert worker.stats.promoted or worker._maintenance._due_at < maintenance.time.monotonic() + 1
 
 
+async def test_a_refused_step_ends_when_another_worker_has_done_its_work(conn, jobs, refused, caplog):
+    caplog.set_level(logging.INFO, "emq.worker")
+    await jobs.repeats.every("report", 3_600_000, b"")
+    await conn.command("ZADD", Keyspace(jobs.name).repeat, 1, "report")
+    upkeep = emq.Worker(jobs, asyncio.sleep)._maintenance
+    refused.add("repeat_fire")
+    await upkeep._tick(is_first=True)
+
+    await jobs.repeats.cancel("report")
+    await upkeep._tick(is_first=False)
+
+    assert logged(caplog) == ["unavailable", "recovered"]
+
+
+async def test_a_tick_that_cannot_reach_the_server_is_repeated_after_a_backoff(proxy, queue):
+    async with emq.connect(proxy.url) as conn:
+        options = emq.WorkerOptions(beat_ms=3_600_000)
+        upkeep = emq.Worker(conn.queue(queue), asyncio.sleep, options=options)._maintenance
+        await proxy.stop()
+
+        await upkeep._tick(is_first=True)
+
+        assert upkeep._retry_at < maintenance.time.monotonic() + 60
+
+
 async def test_until_empty_does_not_wait_for_a_repeat_that_a_full_server_refuses(conn, jobs, refused):
     await jobs.repeats.every("report", 3_600_000, b"")
     await conn.command("ZADD", Keyspace(jobs.name).repeat, 1, "report")
