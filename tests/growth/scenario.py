@@ -160,7 +160,7 @@ async def friends(stage: Stage) -> None:
 async def solo_and_duel_in_chat(stage: Stage) -> None:
     cy, di = await stage.game.person("Cy"), await stage.game.person("Di")
     await stage.say(cy, "/new ?", "/new", "/hint", "/coach yes", f"{NEAR_MISS}🍍", f"/guess {NEAR_MISS}")
-    await stage.do("edit", cy.edits(f"/guess {CODE}"))
+    await stage.do("edit", cy.edits(CODE))
     await stage.say(cy, "/giveup yes", "/new", _CODE_NAMES, "/share")
     await stage.say(di, f"/start {challenge_payload(await stage.value(_CHALLENGE_CODE, player=cy.id))}", CODE)
     duel_id = await stage.last_game_id(di)
