@@ -16,7 +16,6 @@ from __future__ import annotations
 import contextlib
 import faulthandler
 import json
-import os
 import signal
 import socket
 import sys
@@ -27,7 +26,7 @@ from ...support.subprocesses import die_with_parent
 from .config import Config
 from .loading import LoadError
 from .process import run_process
-from .script import SCRIPT_VARIABLE, run_inside_script
+from .script import run_inside_script
 
 USAGE_ERROR_EXIT_CODE = 2
 
@@ -60,7 +59,4 @@ def main() -> None:
             report(error=str(error))
             sys.exit(USAGE_ERROR_EXIT_CODE if isinstance(error, LoadError) else 1)
 
-    if SCRIPT_VARIABLE in os.environ:
-        run_inside_script(serve, report)
-    else:
-        serve()
+    run_inside_script(serve, report)

@@ -12,7 +12,6 @@ import runpy
 import signal
 import sys
 from collections.abc import Callable
-from functools import partial
 
 from ...connection.greenlets import is_patched
 from ...results import described
@@ -29,24 +28,28 @@ _pending: list[tuple[Callable[[], None], Callable[..., None]]] = []
 
 
 def command_line(command: str) -> tuple[str, ...]:
-    """Return this process's script or module and its original arguments, or nothing if they lack ``command``."""
-    main, words = sys.modules["__main__"], sys.orig_argv  # the script may have changed sys.argv
-    spec = getattr(main, "__spec__", None)
-    script = spec.name.removesuffix(".__main__") if spec else getattr(main, "__file__", "")
-    names, name = [*map(os.path.basename, words)], os.path.basename(script)
-    arguments = words[names.index(name) + 1 :] if name and name in names else []
+    """Return this process's script and its original arguments, or nothing if they lack ``command``."""
+    script = getattr(sys.modules["__main__"], "__file__", "")
+    # The script may have changed sys.argv, so find its arguments after the interpreter's own.
+    names, name = [*map(os.path.basename, sys.orig_argv)], os.path.basename(script)
+    arguments = sys.orig_argv[names.index(name) + 1 :] if name and name in names else []
     return (script, *arguments) if command in arguments else ()
 
 
 def run_inside_script(serve: Callable[[], None], report: Callable[..., None]) -> None:
-    """Call ``serve`` when the supervisor's script reaches its command. If it does not, report why and exit."""
+    """Call ``serve`` when the supervisor's script reaches its command, or at once if there is no script.
+
+    If the script does not reach the command, report why and exit.
+    """
+    if SCRIPT_VARIABLE not in os.environ:
+        serve()
+        return
     sys.argv = json.loads(os.environ[SCRIPT_VARIABLE])
-    run = runpy.run_path if os.path.isabs(sys.argv[0]) else partial(runpy.run_module, alter_sys=True)
     _pending.append((serve, report))
     report(script_error=f"it did not reach the command within {TIMEOUT_S} s")  # sent now, in case it crashes
     signal.alarm(TIMEOUT_S)
     try:
-        run(sys.argv[0], run_name="__main__")
+        runpy.run_path(sys.argv[0], run_name="__main__")
     except BaseException as error:
         if not _pending:
             raise
@@ -56,13 +59,11 @@ def run_inside_script(serve: Callable[[], None], report: Callable[..., None]) ->
 
 
 def resume() -> bool:
-    """In a worker process that is running the script, serve the queues and return ``True``."""
-    if os.environ.pop(SCRIPT_VARIABLE, None) is None and not _pending:
-        return False
-    if (
-        not _pending
-    ):  # the script has started itself again, and each new supervisor's process would do the same
-        exit_now(1)
+    """Return whether this is a worker process that is running the script. If so, first serve the queues."""
+    if not _pending:
+        # If the script has started itself again, it must end, because a new supervisor's process would do the same.
+        return SCRIPT_VARIABLE in os.environ
+    os.environ.pop(SCRIPT_VARIABLE, None)
     serve, report = _pending.pop()
     eventlet = sys.modules.get("eventlet.patcher")
     if is_patched() or (eventlet and any(map(eventlet.is_monkey_patched, ("thread", "socket", "select")))):

@@ -85,7 +85,6 @@ class Supervisor:
         self.failed: bool = False
         self._config = config
         self._size = size
-        self._script = config.script
         self._has_warned_of_script = False
         os.environ.pop(SCRIPT_VARIABLE, None)  # an inherited value was meant for another supervisor's process
         self._processes: dict[_ProcessRun, asyncio.subprocess.Process] = {}
@@ -181,9 +180,19 @@ class Supervisor:
     async def _supervise(self, index: int, run: _ProcessRun) -> None:
         """Run one worker process, and record how it ended."""
         try:
-            await self._run_process(index, run, self._script)
+            await self._run_process(index, run, self._config.script)
             if run.script_error and not self._stopping.is_set():
-                self._note_script_error(run.script_error)
+                if not self._has_warned_of_script:
+                    log.warning(
+                        "a worker process starts without running %s, because %s; its tasks lack what that file sets up",
+                        self._config.script[0],
+                        run.script_error,
+                        extra={"event_key": "emq.work.script_skipped"},
+                    )
+                self._has_warned_of_script = True
+                # A script that has worked before may work again, as after the next deploy.
+                if not self._first_started.is_set():
+                    self._config = replace(self._config, script=())
                 await self._run_process(index, run, ())
             for queue, counts in (run.totals or {}).items():
                 self.totals.setdefault(queue, Counter()).update(counts)
@@ -195,19 +204,6 @@ class Supervisor:
         finally:
             run.has_exited = True
             run.replaceable.set()
-
-    def _note_script_error(self, reason: str) -> None:
-        if not self._has_warned_of_script:
-            log.warning(
-                "a worker process starts without running %s, because %s; its tasks lack what that file sets up",
-                self._config.script[0],
-                reason,
-                extra={"event_key": "emq.work.script_skipped"},
-            )
-        self._has_warned_of_script = True
-        # A script that has worked before may work again, as after the next deploy.
-        if not self._first_started.is_set():
-            self._script = ()
 
     async def _run_process(self, index: int, run: _ProcessRun, script: tuple[str, ...]) -> None:
         """Start a worker process and wait until it exits."""

@@ -117,13 +117,6 @@ def test_the_tasks_process_has_run_the_file_with_its_original_arguments(project:
 
 
 @pytest.mark.thorough
-def test_the_file_may_be_run_as_a_module(project: Project) -> None:
-    project.work(words=("-m", "manage", *WORDS))
-
-    assert (project.set_ups, project.warnings) == (["done"], [])
-
-
-@pytest.mark.thorough
 def test_tasks_run_inside_the_files_call_and_without_the_startup_timeout(project: Project) -> None:
     timer = "type('Timer', (), {'__str__': lambda _: str(signal.alarm(0))})()"
     (project.folder / "shop/tasks.py").write_text(
