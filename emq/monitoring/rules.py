@@ -37,7 +37,7 @@ def _refusal(facts: Facts) -> Iterator[Finding]:
     if (error := facts.refusal) is not None:
         cause = f"{error.code} {error.message}".partition(". ")[0].rstrip(".") + ". See its log"
         if error.code == "OOM":
-            cause = "it is out of memory. Raise maxmemory, or shrink the largest queue"
+            cause = "it is out of memory. Raise maxmemory, shrink the largest queue, or wait for results to expire"
         message = f"The queue server refuses new jobs: {cause}."
         yield Finding(facts.queue, message, "queues", Kind.REFUSING_SERVER, error.code)
 

@@ -16,6 +16,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 from ..connection.resp import checked
+from ..errors import ServerRefused
 from ..ids import is_valid
 from ..keys import Keyspace
 from .jobs import Queue
@@ -203,7 +204,11 @@ class Declarations:
         """
         self._are_in_force = False
         generation = await self._read_generation() if len(self.schedules) < len(self._declared) else ""
-        renewed = await asyncio.gather(*map(self._renew, self._declared.values()))
+        # Wait for all of them, so that the limits are in force before a claim even if a schedule is refused.
+        renewed = await asyncio.gather(*map(self._renew, self._declared.values()), return_exceptions=True)
+        for outcome in renewed:
+            if isinstance(outcome, BaseException):
+                raise outcome
         self._has_synced, self.generation = True, generation
         if others := await self._names() - self._declared.keys():
             await asyncio.gather(*map(self._withdraw_if_expired, others))
@@ -220,7 +225,12 @@ class Declarations:
         conn, key, setting = self._queue.conn, self._keys.declared + declaration.name, str(declaration)
         if not isinstance(declaration, Schedule):
             task_key = _task_key(self._queue, declaration.lane)
-            await conn.command("SET", task_key, declaration.task, "EX", DECLARATION_TTL_S)
+            try:
+                await conn.command("SET", task_key, declaration.task, "EX", DECLARATION_TTL_S)
+            except ServerRefused as error:
+                if error.code == "OOM":  # a full server still runs jobs, and it accepts the limit itself
+                    await declaration.apply(self._queue)
+                raise
         # `setting` is stored on the server, where workers of other emq releases compare it with their own text. Every
         # release must therefore produce the same text for the same setting. Do not reword a declaration's `__str__`.
         #

@@ -345,6 +345,27 @@ async def test_a_worker_on_a_full_server_drains_it_and_declares_later(own_real_s
 
 
 @pytest.mark.slow
+async def test_a_worker_that_starts_on_a_full_server_obeys_its_limits(own_real_server):
+    async with emq.connect(own_real_server.url) as conn:
+        jobs = conn.queue("full")
+        app = app_with(jobs, rate=(2, timedelta(hours=1)), limit=1)
+
+        @app.task(queue="full", every=MINUTE)
+        async def report() -> None: ...
+
+        for _ in range(5):
+            await app.tasks["work"].aenqueue()
+        own_real_server.command("CONFIG", "SET", "maxmemory", "1")
+
+        async with running(emq.Worker(jobs, emq.tasks(app))) as worker:
+            await until(lambda: worker.stats.completed >= 2)
+            await until_idle(worker)
+
+        (lane,) = await jobs.admin.browse_lanes(1)
+        assert (worker.stats.completed, lane.limit, lane.rate.jobs) == (2, 1, 2)
+
+
+@pytest.mark.slow
 async def test_a_worker_that_cannot_reach_the_server_to_declare_still_stops(own_real_server, caplog):
     async with emq.connect(own_real_server.url) as conn:
         jobs = conn.queue("down")
