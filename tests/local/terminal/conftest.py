@@ -9,7 +9,7 @@ import pytest
 import telegram
 
 from codemojex.local.telegram import LocalTelegram, Person
-from tests.support.clients import plain_http_bot
+from tests.local.telegram.conftest import client
 from tests.support.waiting import until
 
 KEYS = [
@@ -44,7 +44,7 @@ class EchoBot:
         self._handled = 0
 
     async def run(self) -> None:
-        async with plain_http_bot(self.tg.token, f"{self.tg.url}/bot") as bot:
+        async with client(self.tg) as bot:  # the game's transport keeps only what the game reads
             await bot.set_my_commands([("new", "start a game"), ("help", "how to play")])
             while not self.stopping:
                 for update in await bot.get_updates(offset=self._handled, timeout=20):
