@@ -99,11 +99,11 @@ async def test_taps_and_pins_are_shown_by_editing_the_same_message(harness: Harn
     player = table.people[ada.id]
 
     await tap(match, table.game.keyboard.chars.index(BANANA))
-    await harness.store.transact(lambda tx: drafts.pin(tx, table.game, player, 1, APPLE, table.at(1)))
+    await harness.store.transact(lambda tx: drafts.pin(tx, table.game, player, 2, APPLE, table.at(1)))
     await deliver_all(harness, await match.refresh())
 
     [message] = [message for message in ada.messages if message.sender_id == harness.bot.id]
-    assert f"{APPLE}{BANANA}" in message.text
+    assert f"{BANANA}{APPLE}" in message.text
     assert TITLE in message.text
 
 
