@@ -52,7 +52,7 @@ async def test_missing_acl_permission_loses_no_job_and_no_lane(
         for group in groups(6):
             await conn.command("HDEL", Keyspace(queue).gactive, group)
         await unrestricted.wind_down()
-        if forgotten == "srem":  # that account cannot unlist the lanes that it empties, but draining them does
+        if forgotten == "srem":  # that account leaves empty lanes listed, until they are drained
             assert await unrestricted.admin.drain(lanes=True) == 0
         # The natural key of a half-written job points to no job, so it counts as free.
         left = {key for key in await keys_of(conn, queue) if not key.startswith("de:")}

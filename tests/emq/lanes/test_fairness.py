@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections import Counter
 
 import pytest
 
 import emq
-from tests.emq.lanes.consistency import A, B, C, fill, groups
+from tests.emq.lanes.consistency import A, B, C, fill, groups, ring_faults
+from tests.support import releases
 from tests.support.servers import Kind
 
 # Scheduling uses the same scripts on every server, and the conformance suite runs them on each.
@@ -98,3 +100,29 @@ async def test_light_lanes_are_served_within_ten_claims_of_a_heavy_one_and_all_d
 
     assert {B, C} <= set(order[:10])
     assert Counter(order) == {A: 80, B: 5, C: 5}
+
+
+@pytest.mark.thorough
+@pytest.mark.timeout(600)
+async def test_ordered_lanes_get_equal_turns_through_100k_retries_beside_the_previous_release(
+    real: emq.Connector, own_real_server, queue: str
+) -> None:
+    releases.require()
+    lanes, many, served = emq.Lanes(real, queue), groups(400), Counter()
+    for group in many:
+        await lanes.limit(group, 1, ordered=True)
+    await lanes.enqueue_many([(group, emq.mint("JOB"), b"x") for group in many * 2])
+
+    async with releases.import_emq(releases.OLD).connect(own_real_server.url) as old:
+        clients = [lanes, lanes, old.queue(queue).lanes]
+        for step in range(1_000):
+            worker = clients[step % 3]
+            claims = await worker.claim_batch(100)
+            served.update(claim.group for claim in claims)
+            await asyncio.gather(
+                *(worker.retry(each.id, each.token, delay_ms=0, max_attempts=999) for each in claims)
+            )
+            await clients[step // 3 % 3].promote(100)
+
+    assert served == dict.fromkeys(many, 250)
+    assert await ring_faults(real, queue) == []
