@@ -110,7 +110,7 @@ def _write_page(folder: Path, results: Mapping[str, Record]) -> None:
 
 
 def _print_readme_changes(results: Mapping[str, Record]) -> None:
-    if lines := readme.outdated_lines(readme.read_front_pages(ROOT), results):
+    if lines := readme.outdated(ROOT, results):
         print(f"\nUpdate these figures in {' and '.join(readme.FRONT_PAGES)}:", *lines, sep="\n")
 
 

@@ -1,7 +1,8 @@
-"""Render the lines of the two front pages that quote the benchmarks."""
+"""Compare the figures on the two front pages with the results of the benchmarks."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from pathlib import Path
 from statistics import median
@@ -13,10 +14,14 @@ from bench.page import crowd, distant, everyday, queues
 from bench.page.markdown import format_rate
 from bench.page.ratio import Ratio
 from bench.page.summary import Standing
-from bench.records import Raw, Record
+from bench.records import Record
 
 FRONT_PAGES = ("README.md", "docs/emq/README.md")
 """The first quotes the game's figures, and the second the queue's."""
+
+_PERFORMANCE_SECTION = re.compile(r"^## Performance$(.*?)(?=^## |\Z)", re.DOTALL | re.MULTILINE)
+# A figure is a ratio, a tie, or a number of at least three digits. Smaller numbers describe the setup.
+_FIGURE = re.compile(r"\d+\.\d+×|\btie(?=s?\b)|\d[\d,]+\d")
 
 _HOSTED_ROWS = {
     "Hosted: empty `def` tasks/s": "drain",
@@ -28,44 +33,52 @@ _BULK_ROWS = {"Loopback: bulk enqueue, tasks/s": "enqueue", "Loopback: empty `as
 _EVERYDAY_ROWS = {"Loopback: blocking enqueues/s": "enqueue", "Loopback: empty `def` tasks/s": "drain"}
 
 
-def read_front_pages(root: Path) -> str:
-    """Return the text of both front pages."""
-    return "".join((root / page).read_text("utf-8") for page in FRONT_PAGES)
+def outdated(root: Path, records: Mapping[str, Record]) -> list[str]:
+    """Return what to write on the front pages under ``root``, so that they agree with these results."""
+    game_page, queue_page = ((root / page).read_text("utf-8") for page in FRONT_PAGES)
+    return [*outdated_figures(game_page, records), *outdated_rows(queue_page, records)]
 
 
-def outdated_lines(readme: str, records: Mapping[str, Record]) -> list[str]:
-    """Return the lines that follow from these results, but that ``readme`` lacks."""
+def outdated_figures(page: str, records: Mapping[str, Record]) -> list[str]:
+    """Return the game's figures, unless the page's section "Performance" has exactly those, in the same order."""
+    figures = _game_figures(records)
+    section = "".join(_PERFORMANCE_SECTION.findall(page))
+    if _FIGURE.findall(section) == _FIGURE.findall(" ".join(figures.values())):
+        return []
+    return [f"{label}: {figure}" for label, figure in figures.items()]
+
+
+def outdated_rows(page: str, records: Mapping[str, Record]) -> list[str]:
+    """Return the rows of emq's table that follow from these results, but that the page lacks."""
     tables = (
         (distant.standings(records["distant"].data)[0], _HOSTED_ROWS),
         (queues.standings(records["queues"].data)[1], _BULK_ROWS),
         (everyday.standings(records["everyday"].data)[0], _EVERYDAY_ROWS),
     )
-    lines = [
-        *_tapping(records["crowd"].data["capacity"][CURRENT]),
-        *_typing(records["baseline"].data),
-        *(_row(label, standing, measure) for standing, rows in tables for label, measure in rows.items()),
-    ]
-    return [line for line in lines if line not in readme]
-
-
-def _tapping(runs_by_database: Raw) -> list[str]:
-    phrases = {SQLITE: "serves about {} tapping players at once on SQLite", FAR: f"and about {{}} with {FAR}"}
-    return [
-        phrases[database].format(crowd.people_at_once(runs)) for database, runs in runs_by_database.items()
-    ]
-
-
-def _typing(baseline: Raw) -> list[str]:
-    peak, quiet_cpu = (
-        Ratio.of(measure, baseline[part][OURS], baseline[part][AIOGRAM])
-        for part, measure in (("polling", "rate"), ("quiet", "cpu_ms_per_guess"))
+    rows = (
+        _row(label, standing, measure) for standing, labels in tables for label, measure in labels.items()
     )
-    rate = median(run["rate"] for run in baseline["polling"][OURS])
-    return [
-        f"answers about {round(rate, -1):,.0f} typed guesses a second",
-        f"That is {_headline(peak, 'the rate of an aiogram bot')}",
-        f"Under a light load, its CPU time is {_headline(quiet_cpu, 'that of the aiogram bot')}",
-    ]
+    return [row for row in rows if row not in page]
+
+
+def _game_figures(records: Mapping[str, Record]) -> dict[str, str]:
+    tapping, baseline = records["crowd"].data["capacity"], records["baseline"].data
+    ours = {
+        database: tapping[CURRENT][database] for database in (SQLITE, FAR) if database in tapping[CURRENT]
+    }
+    ratios = {
+        f"Rate of taps with {database}": Ratio.of("guesses_per_s", runs, tapping[AIOGRAM][""])
+        for database, runs in ours.items()
+    }
+    for label, part, measure in (
+        ("Rate of typed guesses", "polling", "rate"),
+        ("CPU time under a light load", "quiet", "cpu_ms_per_guess"),
+    ):
+        ratios[label] = Ratio.of(measure, baseline[part][OURS], baseline[part][AIOGRAM])
+    people = {
+        f"People tapping with {database}": crowd.people_at_once(runs) for database, runs in ours.items()
+    }
+    return people | {label: _headline(ratio, AIOGRAM) for label, ratio in ratios.items()}
 
 
 def _row(label: str, standing: Standing, measure: str) -> str:

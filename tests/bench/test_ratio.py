@@ -44,4 +44,4 @@ def test_a_front_page_reports_a_tie_without_a_ratio():
         "aiogram": [{"rate": 100}] * 3,
     }
 
-    assert "That is a tie with the rate of an aiogram bot" in readme.outdated_lines("", results)
+    assert "Rate of typed guesses: a tie with aiogram" in readme.outdated_figures("", results)

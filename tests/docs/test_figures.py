@@ -14,13 +14,13 @@ from bench.records import ROOT
 
 pytestmark = pytest.mark.slow
 
-README = readme.read_front_pages(ROOT)
+EMQ_PAGE = (ROOT / "docs/emq/README.md").read_text("utf-8")
 RESULTS = records.load(ROOT / "bench/results")
 APP, DJANGO, OUTBOX = "emq.App", "emq's Django backend", "emq's outbox"
 DJANGOS = [DJANGO, f"{DJANGO} with its log"]
 DJANGO_PEERS, POSTGRES_PEERS = ["django-tasks-db", "django-tasks-rq"], ["PgQueuer", "procrastinate", "Oban"]
 
-# The README's words, the section and measures that they rest on, and whose results must be above whose.
+# The words on emq's page, the section and measures that they rest on, and whose results must be above whose.
 COMPARISONS = [
     ("faster than dramatiq, huey and Celery", "distant", "drain busy", [APP], ["dramatiq", "huey", "Celery"]),
     ("at pickups", "distant", "pickup_ms", [APP], ["huey"]),
@@ -39,8 +39,8 @@ COMPARISONS = [
 ]  # fmt: skip
 
 
-def test_the_readme_quotes_the_results():
-    assert readme.outdated_lines(README, RESULTS) == []
+def test_the_front_pages_quote_the_results():
+    assert readme.outdated(ROOT, RESULTS) == []
 
 
 @pytest.mark.parametrize("database", ["SQLite", "PostgreSQL 2 ms away"])
@@ -55,18 +55,31 @@ def test_the_manual_quotes_the_crowd_benchmark(database):
     ).read_text("utf-8")
 
 
-@pytest.mark.parametrize(
-    "label", ["serves about ", "and about ", "answers about ", "That is ", "tasks/s | ", "pickup, ms | "]
-)
-def test_a_changed_figure_is_noticed(label):
-    assert readme.outdated_lines(README.replace(label, f"{label}1"), RESULTS)
+def test_the_games_figures_are_checked_in_any_wording():
+    figures = [line.partition(": ")[2] for line in readme.outdated_figures("", RESULTS)]
+
+    def is_accepted(quoted: list[str]) -> bool:
+        return not readme.outdated_figures(f"## Performance\n\nAny {', or '.join(quoted)}.\n", RESULTS)
+
+    assert len(figures) == 6
+    assert is_accepted(figures)
+    assert not is_accepted(figures[::-1])
+    assert not is_accepted([*figures, "9.99×"])
+    for index in range(len(figures)):
+        for wrong in ("", "99,999", "9.99×"):
+            assert not is_accepted([*figures[:index], wrong, *figures[index + 1 :]])
+
+
+@pytest.mark.parametrize("label", ["tasks/s | ", "pickup, ms | "])
+def test_a_changed_figure_of_emq_is_noticed(label):
+    assert readme.outdated_rows(EMQ_PAGE.replace(label, f"{label}1"), RESULTS)
 
 
 @pytest.mark.parametrize(("words", "section", "measures", "higher", "lower"), COMPARISONS)
 def test_every_round_supports_a_comparison(words, section, measures, higher, lower):
     runs = RESULTS[section].data["runs"]
 
-    assert words in README
+    assert words in EMQ_PAGE
     for measure, above, below in product(measures.split(), higher, lower):
         ratio = Ratio.of(measure, runs[above], runs[below])
         assert ratio.rounds >= 3

@@ -26,13 +26,24 @@ def _name(page: Path) -> str:
     [
         pytest.param(page, marks=() if _name(page) == "docs/emq/README.md" else pytest.mark.thorough)
         for page in PAGES
-        if "\nimport emq\n" in page.read_text()
+        if "\nimport emq\n" in page.read_text() and page != ROOT / "README.md"
     ],
     ids=_name,
 )
 def test_page_examples_run_and_print_the_documented_output(page, tmp_path):
     with temporary_server() as url:
         Reader(tmp_path, url).run_page(page.read_text())
+
+
+@pytest.mark.slow
+def test_the_readmes_program_and_game_flow_run_as_written(tmp_path):
+    # The reader saves the flow in a checkout, where pyproject.toml sets this option.
+    (tmp_path / "pytest.ini").write_text("[pytest]\nasyncio_default_fixture_loop_scope = function")
+
+    # Both programs start their own server, so nothing listens at this URL.
+    Reader(tmp_path, f"unix://{tmp_path}/none").run_page((ROOT / "README.md").read_text("utf-8"))
+
+    assert [*tmp_path.glob("test_*.py")], "the README has no game flow"
 
 
 @pytest.mark.parametrize("page", [page for page in PAGES if page.parent == ROOT / "docs/emq"], ids=_name)

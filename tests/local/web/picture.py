@@ -1,6 +1,6 @@
 """Take screenshots with Chromium. ``make picture`` regenerates those in `docs/images`.
 
-python -m tests.local.web.picture page           # the README's picture of a group
+python -m tests.local.web.picture page           # the manual's picture of a group
 python -m tests.local.web.picture miniapp        # the README's picture of the Mini App
 python -m tests.local.web.picture consoles       # the consoles, after two minutes of simulated traffic
 python -m tests.local.web.picture phone FOLDER   # every main screen on a phone, with contact sheets
