@@ -16,7 +16,6 @@ from bench import checks, game, page, records
 from bench.baseline import measuring
 from bench.crowd import measuring as crowd
 from bench.distant import measuring as distant
-from bench.distant import releases
 from bench.everyday import measuring as everyday
 from bench.everyday.roster import CONTENDERS
 from bench.idle import measuring as idle
@@ -42,7 +41,7 @@ DEFAULT_SECTIONS = (
     "scenarios",
     "idle",
 )
-LONG_SECTIONS = ("soak", "groups", "region")
+LONG_SECTIONS = ("soak", "groups")
 
 _PAGE_SECTIONS = frozenset(DEFAULT_SECTIONS) - {"release"}
 _CONCURRENT_SECTIONS = ("scenarios", "idle")  # both mostly wait
@@ -183,7 +182,6 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
         ),
         "everyday": lambda: runtime.run(lambda: everyday.compare(_everyday_plan(options))),
         "distant": lambda: runtime.run(lambda: distant.compare(distant_plan)),
-        "region": lambda: runtime.run(lambda: releases.compare(distant_plan.rounds, distant_plan.seconds)),
         "transactions": lambda: runtime.run(lambda: transactions.compare(transactions_plan)),
         "idle": lambda: runtime.run(lambda: idle.compare(idle_plan)),
         "soak": lambda: game.soak(plan),

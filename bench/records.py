@@ -28,7 +28,6 @@ _MEASURED_PATHS = (
     "bench/profile.py",
     "bench/rig.py",
     "bench/rounds.py",
-    "bench/tasks.py",
     "tests/support/relay.py",
 )
 

@@ -73,15 +73,12 @@ class DistantRunner:
                 if operation == "fill":
                     await asyncio.sleep(_SETTLE_S)
                     pickup_s = await producer.seconds("pickup", plan.pickups)
-                else:
-                    busy_cpu_s = self._far.worker.cpu_s() / (backlog - _WARM_UP_JOBS - 1)
         calls = max(_MIN_JOBS, round(rates["enqueue"] * plan.seconds))
         rates["enqueue"] = calls / await producer.seconds("enqueue", calls)
         return {
             "enqueue": round(rates["enqueue"]),
             "drain": round(rates["fill"]),
             "busy": round(rates["fill_busy"]),
-            "busy_cpu_ms": round(1_000 * busy_cpu_s, 3),
             "pickup_ms": round(1_000 * pickup_s, 2),
         }
 

@@ -130,7 +130,7 @@ def make_runner(contender: Contender, python: str, url: str, database: str, fold
     """Return the runner of a contender that is installed for ``python``. Its producer is not started yet."""
     starts, logs = folder / f"{contender.key}.starts", folder / contender.key
     env = {
-        "PYTHONPATH": os.pathsep.join(map(str, (DRIVERS, installing.DRIVERS, contender.source))),
+        "PYTHONPATH": os.pathsep.join(map(str, (DRIVERS, installing.DRIVERS, installing.ROOT))),
         "REDIS_URL": url,
         "BENCH_APP": contender.app,
         "BENCH_STARTS": str(starts),

@@ -3,9 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from pathlib import Path
-
-from bench.records import ROOT
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,7 +18,6 @@ class Contender:
         settings: how it differs from its defaults. A peer's log is quiet in any case.
         after_kill: what happens to a running job if the worker is killed.
         backend: its backend for Django's Tasks, if it is one.
-        source: the checkout from which it imports emq.
     """
 
     key: str
@@ -32,7 +28,6 @@ class Contender:
     settings: str
     after_kill: str
     backend: str = ""
-    source: Path = ROOT
 
 
 APP = Contender(

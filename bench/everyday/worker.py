@@ -53,19 +53,9 @@ class Worker:
                 raise DriverError("the worker ran more jobs than were enqueued")
             yield (backlog - warm_up - 1) / abs(float(starts[1]) - float(starts[0])), process.pid
 
-    def cpu_s(self) -> float:
-        """Return the CPU time of the process that ran the tasks, over the timed part of the last backlog."""
-        first, last = map(float, self._cpu_times.read_text().split())
-        return abs(last - first)
-
-    @property
-    def _cpu_times(self) -> Path:
-        return Path(f"{self.starts}.cpu")
-
     @contextlib.contextmanager
     def _running(self, backlog: int, first_timed: int) -> Iterator[subprocess.Popen[bytes]]:
         self.starts.write_text("")
-        self._cpu_times.write_text("")
         env = environment(self.program) | {
             "BENCH_BACKLOG": str(backlog),
             "BENCH_FIRST_TIMED": str(first_timed),

@@ -66,7 +66,6 @@ _SECTIONS = {
     "queues": _Section(queues.section, queues.TITLE, standings=queues.standings),
     "everyday": _Section(everyday.section, everyday.TITLE, standings=everyday.standings),
     "distant": _Section(distant.section, distant.TITLE, standings=distant.standings),
-    "region": _Section(distant.region),
     "transactions": _Section(transactions.section, transactions.TITLE, standings=transactions.standings),
     "idle": _Section(idle.section, idle.TITLE),
 }

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from statistics import median
-
-from bench.distant import measuring, releases
+from bench.distant import measuring
 from bench.distant.measuring import APP, DJANGO, PEERS
 from bench.page.markdown import blocks, format_rate, medians, table
 from bench.page.summary import Standing
@@ -53,21 +51,3 @@ def section(data: Raw) -> str:
         "round trip before it runs. Beyond that, the CPU limits its worker.",
         *(f"**{name} is missing:** {reason}" for name, reason in data["absent"].items()),
     )
-
-
-def region(runs: Raw) -> str:
-    """Render the section for the "region" benchmark."""
-    versions = list(next(iter(runs.values())))
-    rows = [
-        [workload, *(_cell(by_version[name]) for name in versions)] for workload, by_version in runs.items()
-    ]
-    return blocks(
-        "### With a server in another region",
-        f"With a round trip of {releases.ROUND_TRIP_MS} ms, `emq work` runs tasks of 50 ms at these rates. "
-        "The number of its connections at the end of the backlog is in brackets.",
-        table(("Tasks per second", *versions), rows),
-    )
-
-
-def _cell(runs: list[Raw]) -> str:
-    return f"{format_rate(median(run['rate'] for run in runs))} ({max(run['connections'] for run in runs)})"

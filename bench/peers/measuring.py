@@ -36,7 +36,6 @@ NATIVE_FIRST, NATIVE_LATER = "emq, native, first extension", "emq, native, later
 # For each operation, the label of each emq variant and the function in drivers/drive_emq.py that runs it.
 _VARIANTS = {
     "enqueue": {RAW: "enqueue", TASKS: "enqueue_tasks", LOW_LEVEL: "enqueue_low_level"},
-    "enqueue_cpu": {TASKS: "enqueue_tasks_cpu", LOW_LEVEL: "enqueue_low_level_cpu"},
     "drain": {RAW: "drain", TASKS: "drain_tasks", LOW_LEVEL: "drain_low_level", BATCH: "drain_batches"},
     "flows": {RAW: "flows"},
     "drain_flows": {RAW: "drain_flows"},

@@ -31,4 +31,3 @@ async def test_a_run_takes_every_measure_over_tls(tmp_path):
             run = await measuring.DistantRunner(near, far).run(measuring.SMOKE)
 
     assert min(run[measure] for measure in ("enqueue", "drain", "busy", "pickup_ms")) > 0
-    assert 0 < run["busy_cpu_ms"] < 10, "the task's 10 ms of sleep are not CPU time"

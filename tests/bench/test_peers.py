@@ -113,6 +113,18 @@ async def test_a_comparison_measures_the_baseline_and_every_variant_of_emq(own_s
 
 
 @pytest.mark.parametrize("server_kind", [Kind.VALKEY])
+async def test_only_the_typed_rows_enqueue_through_the_app(own_server, tmp_path):
+    code = "import emq, runpy; del emq.App.enqueue_many; runpy.run_module('drive_emq', run_name='__main__')"
+    program = Program((sys.executable, "-c", code), {"PYTHONPATH": f"{DRIVERS}:{installing.ROOT}"})
+
+    async with Driver(program, own_server.url, tmp_path / "log") as driver:
+        assert await driver.seconds("enqueue_low_level", 5) > 0
+        for operation in ("enqueue_tasks", "drain_tasks"):
+            with pytest.raises(DriverError, match="enqueue_many"):
+                await driver.seconds(operation, 5)
+
+
+@pytest.mark.parametrize("server_kind", [Kind.VALKEY])
 async def test_driver_ignores_broker_variables_and_must_use_the_benchmark_server(
     own_server, tmp_path, monkeypatch
 ):

@@ -8,10 +8,7 @@ import time
 from collections.abc import Callable
 
 STARTS = os.environ["BENCH_STARTS"]
-"""The file of start times: the backlog's first timed job, its last job, and every job after that.
-
-The process's CPU time at the first two goes to a file of the same name with ".cpu" appended.
-"""
+"""The file of start times: the backlog's first timed job, its last job, and every job after that."""
 
 BUSY_S = 0.01
 """How long a busy task waits before it enqueues a follow-up, which no worker runs."""
@@ -24,9 +21,6 @@ _numbers = itertools.count(1)  # atomic, also in a free-threaded build
 def count_job() -> None:
     if (number := next(_numbers)) == _FIRST_TIMED or number >= _BACKLOG:
         started_at = time.monotonic()
-        if number <= _BACKLOG:
-            with open(f"{STARTS}.cpu", "a") as cpu_times:
-                cpu_times.write(f"{time.process_time()}\n")
         with open(STARTS, "a") as starts:
             starts.write(f"{started_at}\n")
 

@@ -70,12 +70,12 @@ async def _fill_flows(queue: emq.Queue, jobs: int) -> None:
         await queue.flows.enqueue_many([flow() for _ in range(min(FLOWS_PER_CALL, count - offset))])
 
 
-async def _enqueue(fill: Fill, jobs: int, clock: Callable[[], float] = time.perf_counter) -> float:
+async def _enqueue(fill: Fill, jobs: int) -> float:
     async with emq.connect(URL) as conn:
         queue = conn.queue("bench")
-        started_at = clock()
+        started_at = time.perf_counter()
         await fill(queue, jobs)
-        return clock() - started_at
+        return time.perf_counter() - started_at
 
 
 async def _drain(fill: Fill, jobs: int, **handler: Any) -> float:
@@ -120,14 +120,6 @@ async def enqueue_low_level(jobs: int) -> float:
     return await _enqueue(_fill_low_level, jobs)
 
 
-async def enqueue_tasks_cpu(jobs: int) -> float:
-    return await _enqueue(_fill_tasks, jobs, time.process_time)
-
-
-async def enqueue_low_level_cpu(jobs: int) -> float:
-    return await _enqueue(_fill_low_level, jobs, time.process_time)
-
-
 async def drain(jobs: int) -> float:
     return await _drain(_fill_raw, jobs, handler=handle_job)
 
@@ -167,7 +159,6 @@ async def extend_native_again(jobs: int) -> float:
 if __name__ == "__main__":
     serve(
         *(enqueue, enqueue_tasks, enqueue_low_level, flows),
-        *(enqueue_tasks_cpu, enqueue_low_level_cpu),
         *(drain, drain_tasks, drain_low_level, drain_batches, drain_flows),
         *(extend, extend_native, extend_native_again),
     )
