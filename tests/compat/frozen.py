@@ -71,7 +71,7 @@ def programs():
 
     From 0.9.0, a release has only the pages whose code blocks were new or had changed.
     """
-    pages = sorted(FOLDER.glob("*/programs/*"))
+    pages = sorted(FOLDER.glob("*/programs/[!.]*"))
     return {f"{page.parents[1].name}/{page.name}": page.read_text("utf-8") for page in pages}
 
 

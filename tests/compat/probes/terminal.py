@@ -134,7 +134,10 @@ def closed_port():
     """Reserve a loopback port that refuses connections."""
     with socket.socket() as reserved:
         reserved.bind(("127.0.0.1", 0))
-        yield reserved.getsockname()[1]
+        port = reserved.getsockname()[1]
+        if sys.platform != "linux":  # macOS lets a connection to a bound port time out
+            reserved.close()
+        yield port
 
 
 def free_port():
