@@ -3,92 +3,110 @@
 from __future__ import annotations
 
 import contextlib
+import copy
+import functools
 import time
 from concurrent.futures import Future
-from functools import partial
+from contextvars import Context, Token
 from typing import Any
-from weakref import WeakKeyDictionary
 
 RECONNECT_INTERVAL_S = 5.0
 """Django lets a backend close its connection after each request, which is how Memcached's backend recovers from a
 restart of its server. A backend that is lent to jobs is closed only this often.
 """
 
-_close_at: WeakKeyDictionary[Any, float] = WeakKeyDictionary()
-
-
-class _Pool:
-    """The backends for one value of the ``CACHES`` setting.
-
-    Attributes:
-        idle: by alias. The last is taken first, so that no more are connected than jobs have run at once.
-        borrowed: the backends of the worker's own context that jobs are using.
-    """
-
-    def __init__(self, settings: object) -> None:
-        self.settings = settings
-        self.idle: dict[str, list[Any]] = {}
-        self.borrowed: set[Any] = set()
-
-
-_pool = _Pool(None)
+_WITHOUT_CONNECTIONS = frozenset(
+    {"django.core.cache.backends.locmem.LocMemCache", "django.core.cache.backends.dummy.DummyCache"}
+)
 
 
 class CacheLoan:
-    """Puts a backend for each cache into the current context. No other job gets them until `give_back`.
-
-    A backend that the worker's context already has is lent first, so that a job sees what startup or a test did to it.
-    If none is free, one is created when the job first uses that cache.
+    """A backend for each cache, which one job has at a time. A backend is created when a job first uses it.
 
     Attributes:
         last_call: a call in another thread that may outlive the job.
     """
 
-    last_call: Future[Any] | None = None
-
-    def __init__(self) -> None:
-        from django.core.cache import caches
+    def __init__(self, pool: _Pool, home: list[CacheLoan]) -> None:
         from django.utils.functional import SimpleLazyObject
 
-        global _pool
-        if _pool.settings is not caches.settings:  # a test has overridden them
-            _pool = _Pool(caches.settings)
-        self._pool, self._borrowed, self._taken = _pool, list[Any](), list[tuple[str, Any]]()
-        for alias in caches.settings:
-            backend = getattr(caches._connections, alias, None)  # `caches[alias]` would create one
-            if backend is not None and backend not in _pool.borrowed:
-                _pool.borrowed.add(backend)
-                self._borrowed.append(backend)
-            elif idle := _pool.idle.get(alias):
-                caches[alias] = backend = idle.pop()
-                self._taken.append((alias, backend))
+        self.last_call: Future[Any] | None = None
+        self._pool, self._home = pool, home
+        self._lazy = {name: SimpleLazyObject(functools.partial(self._create, name)) for name in pool.aliases}
+        self._created: dict[str, Any] = {}
+        self._close_at = time.monotonic() + RECONNECT_INTERVAL_S
+
+    def enter(self, changes: list[Token[Any]]) -> None:
+        """Put the backends into the current context. ``changes`` must already restore the variables that it has."""
+        pool, backends = self._pool, self._lazy | self._created
+        caches, has_own = pool.caches, pool.variable.get(None) is not None
+        if not has_own:
+            changes.append(pool.variable.set(copy.copy(pool.no_backends)))
+        for alias in backends:
+            # `caches[alias]` would create a backend if the context has none.
+            if has_own and self._home is pool.first and hasattr(caches._connections, alias):
+                backends[alias] = caches[alias]
             else:
-                caches[alias] = SimpleLazyObject(partial(self._create, caches, alias))
-                continue
-            _close_if_due(backend)
+                caches[alias] = backends[alias]
+        if (now := time.monotonic()) > self._close_at:
+            self._close_at = now + RECONNECT_INTERVAL_S
+            for alias, backend in backends.items():
+                if backend is not self._lazy[alias]:
+                    with contextlib.suppress(Exception):  # its next use reports a backend that is broken
+                        backend.close()
 
     def give_back(self) -> None:
         """Make the backends available again. Call this once nothing but `last_call` can use them."""
-        if self.last_call is None:
-            self._release()
+        if (last_call := self.last_call) is None:
+            self._home.append(self)
         else:
-            self.last_call.add_done_callback(self._release)
+            self.last_call = None
+            last_call.add_done_callback(lambda _: self._home.append(self))
 
-    def _release(self, _: object = None) -> None:
-        self._pool.borrowed.difference_update(self._borrowed)
-        for alias, backend in self._taken:
-            self._pool.idle.setdefault(alias, []).append(backend)
-
-    def _create(self, caches: Any, alias: str) -> Any:
-        backend = caches.create_connection(alias)
-        _close_if_due(backend)
-        self._taken.append((alias, backend))
-        return backend
+    def _create(self, alias: str) -> Any:
+        self._created[alias] = self._pool.caches.create_connection(alias)
+        return self._created[alias]
 
 
-def _close_if_due(backend: Any) -> None:
-    now = time.monotonic()
-    if now > _close_at.setdefault(backend, now + RECONNECT_INTERVAL_S):
-        _close_at[backend] = now + RECONNECT_INTERVAL_S
-        with contextlib.suppress(Exception):  # its next use reports a backend that is broken
-            backend.close()
+class _Pool:
+    """The loans for one value of the ``CACHES`` setting.
+
+    Attributes:
+        variable: the context variable in which Django keeps the backends.
+        first: holds, while it is free, the one loan that keeps any backends that the worker's context already has. So
+            a job sees what startup or a test did to them.
+        others: the other free loans. The last is taken first, so that no more are connected than jobs have run at once.
+    """
+
+    def __init__(self) -> None:
+        from django.core.cache import caches
+
+        self.caches, self.settings = caches, caches.settings
+        self.aliases = [
+            alias for alias, one in self.settings.items() if one.get("BACKEND") not in _WITHOUT_CONNECTIONS
+        ]
+        probe = Context()
+        probe.run(caches.__setitem__, "probe", None)
+        probe.run(caches.__delitem__, "probe")
+        [(self.variable, self.no_backends)] = probe.items()
+        self.first: list[CacheLoan] = []
+        self.others: list[CacheLoan] = []
+        self.first.append(CacheLoan(self, self.first))
+
+
+_pool: _Pool | None = None
+
+
+def lend_caches(changes: list[Token[Any]]) -> CacheLoan | None:
+    """Put a backend for each cache into the current context. Return None if no cache has connections."""
+    global _pool
+    if _pool is None or _pool.settings is not _pool.caches.settings:  # a test may override them
+        _pool = _Pool()
+    if not _pool.aliases:
+        return None
+    try:
+        loan = (_pool.first or _pool.others).pop()
+    except IndexError:
+        loan = CacheLoan(_pool, _pool.others)
+    loan.enter(changes)
+    return loan

@@ -15,31 +15,38 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Awaitable, Callable
-from contextvars import ContextVar, copy_context
+from contextvars import ContextVar, Token, copy_context
+from threading import get_ident
 from typing import Any, TypeVar
 
 from ..running.slots import after_threads
-from .django_cache_loans import CacheLoan
+from .django_cache_loans import CacheLoan, lend_caches
 
 T = TypeVar("T")
 
-_current_loan: ContextVar[CacheLoan | None] = ContextVar("emq_django_caches", default=None)
+_current_loan: ContextVar[CacheLoan | None] = ContextVar("emq_django_caches")
+"""Set only while a job has its own state."""
 
 
 def with_own_state(function: Callable[..., Awaitable[T]], *args: Any) -> Awaitable[T]:
     """Call a job's handler, with its own state if the application uses Django. Call this in the job's context."""
-    if "django.conf" in sys.modules and _current_loan.get() is None and _is_configured():
+    if "django.conf" in sys.modules and _current_loan.get(False) is False and _is_configured():
         return _call_with_own_state(function, *args)
     return function(*args)
 
 
 async def _call_with_own_state(function: Callable[..., Awaitable[T]], *args: Any) -> T:
-    token = _current_loan.set(loan := _take_state())
+    changes = reveal_state(detach=True)
+    loan = _take_state(changes)
+    changes.append(_current_loan.set(loan))
     try:
         return await function(*args)
     finally:
-        _current_loan.reset(token)
-        after_threads(loan.give_back)
+        # The worker reuses an asyncio task for the next job only if its context is as it was.
+        for change in reversed(changes):
+            change.var.reset(change)
+        if loan is not None:
+            after_threads(loan.give_back)
 
 
 def wait_for_sync_thread() -> None:
@@ -47,7 +54,7 @@ def wait_for_sync_thread() -> None:
     from asgiref.sync import SyncToAsync
 
     executor = SyncToAsync.context_to_thread_executor.get(SyncToAsync.thread_sensitive_context.get())
-    if executor is not None and (loan := _current_loan.get()) is not None:
+    if executor is not None and (loan := _current_loan.get(None)) is not None:
         loan.last_call = executor.submit(int)  # the executor has one thread, so this ends after the others
 
 
@@ -64,9 +71,8 @@ def call_with_own_state(function: Callable[[], T]) -> T:
     """Run a job in this thread, in a context and with a state of its own."""
 
     def call() -> T:
-        if not _is_configured():
+        if not _is_configured() or (loan := _take_state(reveal_state(detach=True))) is None:
             return function()
-        loan = _take_state()
         try:
             return function()
         finally:
@@ -75,32 +81,35 @@ def call_with_own_state(function: Callable[[], T]) -> T:
     return copy_context().run(call)
 
 
-def _take_state() -> CacheLoan:
-    """Detach the current context's state from the worker's, and lend it cache backends."""
-    for variable, value in copy_context().items():
-        if variable.name == "asgiref.local" and type(value) is dict:
-            variable.set(dict(value))
-    reveal_state()
+def _take_state(changes: list[Token[Any]]) -> CacheLoan | None:
+    """Give the current context its URL prefix and cache backends."""
     if prefix := sys.modules["django.conf"].settings.FORCE_SCRIPT_NAME:
         from django.urls import get_script_prefix, set_script_prefix
 
-        if (
-            get_script_prefix() == "/"
-        ):  # `django.setup()` has set it in a context that the worker did not inherit
+        # `django.setup()` may have set it in a context that the worker did not inherit.
+        if get_script_prefix() == "/":
             set_script_prefix(prefix)
-    return CacheLoan()
+    return lend_caches(changes)
 
 
-def reveal_state() -> None:
+def reveal_state(*, detach: bool = False) -> list[Token[Any]]:
     """Make the current context's state visible in this thread.
 
-    asgiref does that only in ``sync_to_async``, which would also make a task's ``async_to_sync`` use the worker's event
-    loop. So this calls the private function that it uses, which every supported version has.
+    With ``detach``, also stop sharing it, and return the tokens that restore it.
+
+    asgiref reveals state only in ``sync_to_async``, which would also make a task's ``async_to_sync`` use the worker's
+    event loop. So this calls the private function that it uses, which every supported version has.
     """
-    if "django.conf" in sys.modules and (
-        restore := getattr(sys.modules.get("asgiref.sync"), "_restore_context", None)
-    ):
-        restore(copy_context())
+    changes, hidden, thread = [], {}, get_ident()
+    for variable, value in copy_context().items():
+        if variable.name == "asgiref.local":
+            if detach:
+                changes.append(variable.set(dict(value) if type(value) is dict else value))
+            if getattr(value, "thread_id", thread) != thread:
+                hidden[variable] = value
+    if hidden and (restore := getattr(sys.modules.get("asgiref.sync"), "_restore_context", None)):
+        restore(hidden)
+    return changes
 
 
 def _is_configured() -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import threading
+from contextvars import Context, copy_context
 from datetime import timedelta
 from types import SimpleNamespace
 
@@ -19,6 +20,8 @@ from packaging.version import parse
 
 import emq
 from emq.worker.integrations import django_cache_loans
+from emq.worker.integrations.django_state import with_own_state
+from emq.worker.running import dispatcher
 from tests.emq.django.in_process import django_handler, django_project, django_task
 from tests.support.steps import age_calls
 from tests.support.waiting import running, until
@@ -166,6 +169,33 @@ async def test_running_jobs_never_share_a_backend_and_later_ones_reuse_them(app,
     assert [len(set(users[start : start + 3])) for start in range(0, 12, 3)] == [3] * 4
 
 
+@pytest.mark.parametrize("used_at_startup", [False, True])
+async def test_a_job_leaves_its_context_as_it_was_so_that_its_asyncio_task_is_reused(app, used_at_startup):
+    async def job():
+        translation.activate("fr")
+        cache.get("key")
+
+    async def start_and_work():
+        translation.activate("de")
+        if used_at_startup:
+            cache.get("key")
+        before = copy_context()
+        await with_own_state(job)
+        assert dispatcher._same_context(copy_context(), before)
+        assert translation.get_language() == "de"
+
+    await asyncio.create_task(start_and_work(), context=Context())
+
+
+@pytest.mark.parametrize("name", ["locmem.LocMemCache", "dummy.DummyCache"])
+async def test_a_cache_without_connections_is_not_lent(app, name):
+    async def job():
+        return caches.all(initialized_only=True)
+
+    with override_settings(CACHES={"default": {"BACKEND": f"django.core.cache.backends.{name}"}}):
+        assert await with_own_state(job) == []
+
+
 async def test_a_job_that_uses_no_cache_creates_no_backend(app, jobs):
     await work(jobs, app, define(app, jobs.name, "def", lambda: None), 2)
 
@@ -208,7 +238,7 @@ async def test_a_backend_returns_when_the_thread_of_a_timed_out_job_has_ended(ap
             await until(lambda: worker.stats.completed)
         finally:
             end.set()
-        await until(lambda: len(django_cache_loans._pool.idle["default"]) == 2)
+        await until(lambda: len(django_cache_loans._pool.first + django_cache_loans._pool.others) == 2)
 
     assert users[0] is not users[1]
 
