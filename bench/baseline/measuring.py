@@ -31,14 +31,15 @@ class Plan:
     """The size of each run.
 
     Attributes:
-        settle_s: the wait before the idle period, so that it excludes the work that follows startup.
+        settle_s: the wait before the idle period, so that it excludes startup and the bot's first health check.
+        idle_s: the length of the idle period. It equals the interval of the later health checks, so it includes one.
         peak_players: enough players that each stays within its rate limit at the peak.
         peak_rate: the offered rate, which must be above what either bot can answer.
     """
 
     rounds: int = 5
-    settle_s: int = 3
-    idle_s: int = 5
+    settle_s: int = 10
+    idle_s: int = 30
     quiet_s: int = 10
     quiet_rate: int = 5
     quiet_players: int = 30

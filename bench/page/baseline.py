@@ -6,6 +6,7 @@ from bench.baseline.bots import AIOGRAM, OURS
 from bench.page.markdown import blocks, format_rate, medians, table
 from bench.page.ratio import Ratio
 from bench.records import Raw
+from codemojex.monitoring.monitor import FIRST_DELAY_S, HEALTHY_INTERVAL_S
 
 TITLE = "## Compared with a minimal bot"
 
@@ -30,9 +31,6 @@ it parses JSON with orjson, and collects garbage less often. Its handlers wait 1
 **Its cost depends on the keyboard,** which each result carries, and which the simulated Telegram echoes in its reply.
 In one `py-spy` profile at the peak, encoding the message took about a fifth of its CPU time, and parsing that reply
 another fifth. The rest was divided about equally between sending HTTP requests, and parsing and handling updates.
-
-**At commit 4e155888, this comparison was run twice.** The second run's ratios fell within the first's ranges, except
-for the quiet latency, at 1.06×. Its CPU time at the peak had the same ratio, but was no longer a tie.
 """
 
 
@@ -62,7 +60,7 @@ def section(data: Raw) -> str:
         f"At {latency_ms} ms, Telegram delivers at most {_POLL_SIZE * 1000 / latency_ms:,.0f} updates/s, "
         "and fewer to a bot that commits them first; "
         "see [Throughput limits](../docs/operating/scale.md#throughput-limits).",
-        f"The idle rows cover {plan['idle_s']} s, from {plan['settle_s']} s after the start. That includes our bot's "
-        "first health check, so they overstate its cost over a longer time.",
+        f"The idle rows cover {plan['idle_s']} s, from {plan['settle_s']} s after the start. "
+        f"Our bot checks its health {FIRST_DELAY_S:g} s after it starts, and then every {HEALTHY_INTERVAL_S:g} s.",
         _AIOGRAM_NOTES,
     )

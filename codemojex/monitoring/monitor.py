@@ -26,8 +26,8 @@ log = structlog.get_logger(__name__)
 
 INTERVAL_S = 15.0
 """The time between rounds while a check finds a problem."""
-_HEALTHY_INTERVAL_S = 30.0
-_FIRST_DELAY_S = 5.0  # the listeners start meanwhile
+HEALTHY_INTERVAL_S = 30.0
+FIRST_DELAY_S = 5.0  # the listeners start meanwhile
 _SERVER_TIMEOUT_S = 8.0
 _SHUTDOWN_TIMEOUT_S = 1.0
 
@@ -118,10 +118,10 @@ class Monitor:
         return findings
 
     async def _check_periodically(self) -> None:
-        await sleep_unless_stopped(self._stop, _FIRST_DELAY_S)
+        await sleep_unless_stopped(self._stop, FIRST_DELAY_S)
         while not self._stop.is_set():
             has_problem = any(finding.is_problem for finding in await self.check())
-            await sleep_unless_stopped(self._stop, INTERVAL_S if has_problem else _HEALTHY_INTERVAL_S)
+            await sleep_unless_stopped(self._stop, INTERVAL_S if has_problem else HEALTHY_INTERVAL_S)
 
     def _check_database(self, tx: Connection) -> list[Finding]:
         """Check that the database accepts writes, and return the findings about roles, backlog and data."""

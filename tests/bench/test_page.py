@@ -10,9 +10,11 @@ import pytest
 
 from bench import __main__ as command
 from bench import page, records
+from bench.baseline.measuring import Plan
 from bench.page import cpu, release
 from bench.peers.measuring import BASELINE, RAW, TASKS
 from bench.records import ROOT, Raw, Record
+from codemojex.monitoring.monitor import FIRST_DELAY_S, HEALTHY_INTERVAL_S
 
 RESULTS = records.load(ROOT / "bench/results")
 
@@ -68,6 +70,13 @@ def test_publishing_leaves_out_the_details_that_the_page_does_not_use(tmp_path):
     published = records.load(tmp_path / "results")
     assert published == RESULTS | {"soak": measured["soak"]}
     assert page.render(published) == (tmp_path / "README.md").read_text("utf-8")
+
+
+def test_the_idle_period_skips_the_first_health_check_and_includes_one_later_check():
+    plan = Plan()
+
+    assert FIRST_DELAY_S + 3 <= plan.settle_s <= FIRST_DELAY_S + HEALTHY_INTERVAL_S - 3
+    assert plan.idle_s == HEALTHY_INTERVAL_S
 
 
 def test_cpu_shares_leave_out_the_backlog_that_is_answered_after_the_run():

@@ -95,7 +95,7 @@ async def measure(database_url: str, queue_url: str, players: int, prepare: Prep
         patch.setattr(Game, "_check_database", _describe_pending_work)
         patch.setattr(waiting, "_INITIAL_POLL_INTERVAL_S", 0.015)
         patch.setattr(hub, "POLL_INTERVAL_S", 0.1)
-        patch.setattr(monitor, "_FIRST_DELAY_S", 0)  # or a fast machine finishes before the first check
+        patch.setattr(monitor, "FIRST_DELAY_S", 0)  # or a fast machine finishes before the first check
         # Planning reads rows too. With one connection that keeps its plans, it happens in the same steps at each size.
         patch.setattr(postgres, "PLAN_MAX_AGE_S", math.inf)
         patch.setattr("codemojex.process.connections.open_store", partial(open_store, connections=1))
