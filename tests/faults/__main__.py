@@ -14,6 +14,7 @@ import concurrent.futures
 import math
 import multiprocessing
 import random
+import shlex
 import sys
 import time
 import traceback
@@ -150,6 +151,7 @@ async def run(args: argparse.Namespace) -> int:
     """Run the requested parts and return the number of violations."""
     print(f"seed {args.seed}", flush=True)
     broken = 0
+    source = f"Version {emq.__version__}, with `python -m tests.faults {shlex.join(sys.argv[1:])}`"
 
     def keep(part: Part, text: str, result: PartResult) -> None:
         nonlocal broken
@@ -159,7 +161,7 @@ async def run(args: argparse.Namespace) -> int:
             flush=True,
         )
         if args.write and not result.violations_found:
-            report.write(part, text, emq.__version__)
+            report.write(part, text, source)
 
     if args.rounds:
         result = PartResult()

@@ -122,8 +122,11 @@ def of_updates(updates: int, valid: int, seed: int) -> str:
     return f"{updates:,} malformed updates did not stop intake or lose any of {valid:,} valid guesses (seed {seed})."
 
 
-def write(part: Part, text: str, version: str, page: Path = PAGE) -> None:
+def write(part: Part, text: str, source: str, page: Path = PAGE) -> None:
     """Replace a part's results on the page with the first paragraph of ``text``, or add them at its end.
+
+    Args:
+        source: the version and the command that gave these results.
 
     Raises:
         ValueError: the page has a begin marker for this part, but no end marker.
@@ -136,7 +139,7 @@ def write(part: Part, text: str, version: str, page: Path = PAGE) -> None:
     elif not ended:
         raise ValueError(f"{page} must contain the markers {begin} and {end}")
     summary = text.partition("\n\n")[0]
-    page.write_text(f"{before}{begin}\n\nVersion {version}: {summary}\n\n{end}{after}", encoding="utf-8")
+    page.write_text(f"{before}{begin}\n\n{source}: {summary}\n\n{end}{after}", encoding="utf-8")
 
 
 def _of_cases(outcomes: Iterable[Outcome]) -> Tally:
