@@ -43,8 +43,8 @@ def private_url() -> str:
         return process_server_url()
     except NoServer as error:
         raise ImproperlyConfigured(
-            "Tests use a private queue server, and it could not be started. Install emq's testing extra, "
-            "or set TEST_URL in the OPTIONS of the TASKS setting."
+            f"Tests use a private queue server, and it could not be started ({error}). Check that emq's testing "
+            "extra is installed, or set TEST_URL in the OPTIONS of the TASKS setting."
         ) from error
 
 

@@ -1,13 +1,15 @@
-"""Serves fakeredis on a Unix socket, as a fallback when no real server is installed.
+"""Serves fakeredis, as a fallback when no real server is installed. Nothing is written to disk.
 
-Run as a file, in its own process: ``python -P fakeredis_server.py SOCKET``. Only this user can connect.
-Nothing is written to disk.
+Run as a file, in its own process. ``python -P fakeredis_server.py SOCKET`` serves on a Unix socket, to which only this
+user can connect. Without ``SOCKET``, it serves on a free loopback port, to which every local user can connect.
 """
 
 import os
 import select
+import signal
 import socket
 import sys
+import threading
 from pathlib import Path
 from typing import Any
 
@@ -30,25 +32,46 @@ class _Connection(socket.socket):
                 select.select([], [self], [])
 
 
-class _SocketServer(TcpFakeServer):
-    """fakeredis's server on a Unix socket."""
+class _Server(TcpFakeServer):
+    """fakeredis's server, on a Unix socket or a TCP port."""
 
-    address_family = socket.AF_UNIX
     request_queue_size = 1_000  # unlike TCP, a Unix socket rejects connections when the backlog is full
+
+    def __init__(self, family: socket.AddressFamily, address: Any) -> None:
+        self.address_family = family
+        super().__init__(address, server_version=(7, 0))
 
     def get_request(self) -> tuple[socket.socket, Any]:
         """Accept a connection. fakeredis identifies clients by address, so each gets a number as its address."""
-        connection, _ = super().get_request()
-        return _Connection(fileno=connection.detach()), ("unix", next(self.client_ids))
+        connection = _Connection(fileno=super().get_request()[0].detach())
+        # fakeredis does this only where it has fcntl. On a blocking socket, it would send a published message, or the
+        # reply to a blocking command, only after the client's next request.
+        connection.setblocking(False)
+        if self.address_family == socket.AF_INET:
+            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, True)
+        return connection, ("client", next(self.client_ids))
 
 
 def main(path: str) -> None:
-    """Serve until a signal ends this process."""
+    """Serve on a Unix socket until a signal ends this process."""
     os.umask(0o177)
     Path(path).unlink(missing_ok=True)  # a killed server may have left its socket file
-    with _SocketServer(path, server_version=(7, 0)) as server:  # type: ignore[arg-type]  # annotated for TCP
+    with _Server(socket.AF_UNIX, path) as server:
         server.serve_forever()
 
 
+def serve_on_loopback() -> None:
+    """Print a free port, and serve on it until the input ends, which also happens if the parent is killed."""
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent still needs the server while it handles Ctrl-C
+    server = _Server(socket.AF_INET, ("127.0.0.1", 0))
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    os.write(sys.stdout.fileno(), b"%d\n" % server.server_address[1])
+    sys.stdin.read()
+    os._exit(0)  # a normal exit would wait for the threads of the connections
+
+
 if __name__ == "__main__":
-    main(sys.argv[1])
+    if sys.argv[1:]:
+        main(sys.argv[1])
+    else:
+        serve_on_loopback()

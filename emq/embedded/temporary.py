@@ -17,6 +17,7 @@ from typing import Any, TypeVar
 import redis
 
 from ..support.clock import unfrozen
+from .programs import fakeredis_on_loopback
 from .server import EmbeddedServer
 
 T = TypeVar("T")
@@ -28,6 +29,10 @@ _lock = threading.Lock()
 @contextlib.contextmanager
 def temporary_server() -> Iterator[str]:
     """Start a server, yield its URL, and stop it afterwards."""
+    if not hasattr(asyncio, "open_unix_connection"):  # Windows
+        with fakeredis_on_loopback() as url:
+            yield url
+        return
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     with contextlib.ExitStack() as cleanup:
         cleanup.callback(shutil.rmtree, folder, ignore_errors=True)
