@@ -16,6 +16,7 @@ from ..backoff import until_reached
 from ..connection.connector import open_connector
 from ..connection.urls import parse_url
 from ..keys import Keyspace
+from ..support.background import call_on
 from .shell import DEFAULT_URL, Json, Url, parse_host_and_port, print_result, start_logging, warn_of_unknown
 
 if TYPE_CHECKING:
@@ -64,6 +65,15 @@ def read_token() -> str:
     return token
 
 
+def _set_on_stop_signal(event: asyncio.Event) -> None:
+    loop = asyncio.get_running_loop()
+    for signum in (signal.SIGINT, signal.SIGTERM):
+        try:
+            loop.add_signal_handler(signum, event.set)
+        except NotImplementedError:  # the event loops of Windows lack this method
+            signal.signal(signum, lambda *_: call_on(loop, event.set))
+
+
 async def serve(
     site: Site, url: str, listen: str, token: str, as_json: bool, named: Sequence[str] = ()
 ) -> None:
@@ -76,8 +86,7 @@ async def serve(
 
     host, port = parse_host_and_port(listen, "--listen")
     stop_requested, display_url = asyncio.Event(), parse_url(url).display_url
-    for signum in (signal.SIGINT, signal.SIGTERM):
-        asyncio.get_running_loop().add_signal_handler(signum, stop_requested.set)
+    _set_on_stop_signal(stop_requested)
     connect = functools.partial(open_connector, url, 4, check_eviction=True)
     async with serving(site, port, host=host, token=token) as address:
         connect_task = asyncio.create_task(

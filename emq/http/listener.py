@@ -37,12 +37,16 @@ async def bind(host: str, port: int) -> list[socket.socket]:
     addresses = await asyncio.get_running_loop().getaddrinfo(
         host or None, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE
     )
-    sockets, error_code = [], 0
+    sockets, error_code, reason = [], 0, ""
     for family, _, _, _, address in dict.fromkeys(addresses):
         try:
             sockets.append(socket.create_server(address, family=family, backlog=_LISTEN_BACKLOG))
         except OSError as error:
             error_code = error.errno or errno.EINVAL
+            # `os.strerror` does not know the socket errors of Windows, which have their own text.
+            reason = (
+                str(error.strerror).partition(" (while")[0] if os.name == "nt" else os.strerror(error_code)
+            )
             # "localhost" may resolve to an IPv6 address on a machine without IPv6.
             if error_code not in (errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT):
                 break
@@ -51,7 +55,7 @@ async def bind(host: str, port: int) -> list[socket.socket]:
             return sockets
     for server_socket in sockets:
         server_socket.close()
-    raise OSError(error_code, os.strerror(error_code))
+    raise OSError(error_code, reason)
 
 
 class Listener:
