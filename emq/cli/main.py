@@ -15,6 +15,7 @@ from typer.main import get_command
 from .. import __version__
 from ..errors import EmqError
 from ..keys import PROTOCOL_VERSION
+from ..support.output import escape_unencodable
 from . import native, operate
 from .console import console
 from .inspect import dead_letters, fleet, jobs, queues, scheduling
@@ -84,8 +85,10 @@ def _hide_flag_types(context: typer.Context) -> None:
 
 def main() -> None:
     """Run the command line."""
+    escape_unencodable()
     try:
-        code = _command(app)(prog_name="emq", standalone_mode=False)
+        # On Windows, Typer would expand "*" and "$NAME" in arguments, and change the "$$" in a password to "$".
+        code = _command(app)(prog_name="emq", standalone_mode=False, windows_expand_args=False)
     except (EmqError, OSError) as error:
         _exit(str(error), 1)
     except UsageError as error:

@@ -28,6 +28,7 @@ from ..ids import gate, group, is_valid
 from ..queue.batches import Progress
 from ..queue.search import Selection
 from ..support.escaping import SafeFormatter, printable
+from ..support.output import is_stdout_utf8
 from .log_stream import SharedStreamHandler
 from .unknown_queues import describe_unknown
 
@@ -155,8 +156,8 @@ def start_logging(level: int, layout: str) -> None:
 
 
 def print_json(value: Mapping[str, object]) -> None:
-    """Print one line of JSON."""
-    echo(json.dumps(value, ensure_ascii=False, default=str))
+    """Print one line of JSON. JSON must be UTF-8, so in any other encoding only ASCII is used."""
+    echo(json.dumps(value, ensure_ascii=not is_stdout_utf8(), default=str))
 
 
 def print_result(

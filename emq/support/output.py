@@ -1,4 +1,4 @@
-"""Sets up the output of a worker process."""
+"""Sets up the output of a command or a worker process."""
 
 from __future__ import annotations
 
@@ -15,3 +15,15 @@ def print_promptly() -> None:
     # The application may have replaced or closed the stream.
     with contextlib.suppress(AttributeError, OSError, ValueError):
         cast("Any", sys.stdout).reconfigure(line_buffering=True)
+
+
+def is_stdout_utf8() -> bool:
+    """Return whether stdout takes UTF-8. On Windows, a pipe or a file takes a code page, such as cp1252."""
+    return str(getattr(sys.stdout, "encoding", None) or "utf-8").lower().replace("-", "") == "utf8"
+
+
+def escape_unencodable() -> None:
+    """Make stdout escape the characters that its encoding lacks, as stderr does, instead of raising an error."""
+    if not is_stdout_utf8() and getattr(sys.stdout, "errors", None) in ("strict", "surrogateescape"):
+        with contextlib.suppress(AttributeError, OSError, ValueError):
+            cast("Any", sys.stdout).reconfigure(errors="backslashreplace")
