@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary, WeakSet
 
@@ -54,6 +54,7 @@ class Workload:
         refusal_for: returns why the handler cannot run a job, if it can tell in advance.
         report_death: is told the queue, the id and the fencing token of each job that the worker has dead-lettered.
         on_stop: frees the handler's resources, such as child processes, when its worker stops.
+        unsupported: for each task that this operating system cannot run, its queue and the reason.
     """
 
     apps: Collection[Any] = ()
@@ -71,6 +72,7 @@ class Workload:
     refusal_for: Callable[[Claim], Unrunnable | None] = lambda _: None
     report_death: Callable[[Queue, str, int], Awaitable[None]] | None = None
     on_stop: Callable[[], Awaitable[None]] | None = None
+    unsupported: dict[str, tuple[str, str]] = field(default_factory=dict)
     _relay: OutboxRelay | None = None
 
     @staticmethod

@@ -19,7 +19,7 @@ from ..app_task import AppTask
 from ..application import App, check_app
 from ..definition import BaseTask
 from .handler import TaskHandler
-from .processes import ProcessPool, ProcessRunner
+from .processes import ProcessPool, ProcessRunner, system_refusal
 from .runner import Runner
 
 T = TypeVar("T")
@@ -56,6 +56,10 @@ def tasks(
     workload = _describe(app_tasks) if app_tasks else Workload()
     pool, runners = ProcessPool(), list[Runner]()
     for task in by_name.values():
+        if isinstance(task, AppTask) and (refusal := system_refusal(task)):
+            # This is not an error yet, because the worker may serve only the app's other queues.
+            workload.unsupported[task.name] = (task.queue_name, refusal)
+            continue
         middleware = task.app.middleware if isinstance(task, AppTask) else ()
         runners.append(
             ProcessRunner(task, middleware, pool) if task.process else Runner(task, middleware, workload)

@@ -97,6 +97,8 @@ class TaskHandler:
     def _read_call(self, payload: bytes) -> tuple[Runner, object]:
         name, arguments = parse_payload(payload)
         if (runner := self.runners.get(name)) is None:
+            if name in self._workload.unsupported:
+                raise self._refuse(self._workload.unsupported[name][1])
             raise self._refuse(
                 f"unknown task {name!r:.80}; this worker has {', '.join(sorted(self.runners))}"
             )

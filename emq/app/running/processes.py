@@ -35,6 +35,8 @@ START_TIMEOUT_S = 60
 CHILD_OPTIONS = ("strict",)
 """The options that are sent to a child, as JSON. All others take effect in the worker."""
 
+_IS_UNIX = os.name == "posix"
+
 _Source: TypeAlias = tuple[Location, dict[str, Any]]
 """Where a child finds a task, and the values of `CHILD_OPTIONS`."""
 
@@ -61,16 +63,21 @@ class ProcessRunner(Runner):
         return DONE  # a middleware has suppressed the exception
 
 
+def system_refusal(task: BaseTask[..., ..., Any]) -> str | None:
+    """Return why this operating system cannot run ``task``, or ``None`` if it can."""
+    if task.process and not _IS_UNIX:
+        return f"task {task.name} has process=True, which needs Linux, macOS or another Unix"
+    return None
+
+
 def _locate(task: BaseTask[..., ..., Any]) -> Location:
     """Return where a child can import ``task``.
 
     Raises:
         MalformedArgument: the task cannot run in a child process.
     """
-    if os.name != "posix":
-        raise MalformedArgument(
-            f"task {task.name} has process=True, which needs Linux, macOS or another Unix"
-        )
+    if refusal := system_refusal(task):
+        raise MalformedArgument(refusal)
     if task.arguments.job_parameters:
         raise MalformedArgument(f"task {task.name} has process=True, so it cannot take an emq.HeldJob")
     function = task.function

@@ -73,6 +73,9 @@ def apply_workload(config: Config, workload: Workload, has_url_variable: bool) -
             f"{config.handler} is not an emq.App, so name a queue: emq work {config.handler} QUEUE"
             + _suggest_app(config.handler)
         )
+    for queue, refusal in workload.unsupported.values():
+        if queue in queues:
+            raise LoadError(f"{refusal}; name the queues to serve, and leave out {queue}")
     if not config.queues and (unserved := {*workload.other_queues()} - {*queues}):
         log.info(
             "the app also uses %s; a worker serves a queue that no task names only if the command names it",
