@@ -251,6 +251,7 @@ class Admin:
         counts_before, started_at = await self.counts(), asyncio.get_running_loop().time()
         await asyncio.sleep(seconds)
         counts_after, elapsed_s = await self.counts(), asyncio.get_running_loop().time() - started_at
+        elapsed_s = elapsed_s or seconds  # on Windows, the loop's clock may advance only every 16 ms
         completed_count = counts_after.completed - counts_before.completed
         failed_count = counts_after.failed - counts_before.failed
         return Throughput(completed_count / elapsed_s, failed_count / elapsed_s, elapsed_s)
