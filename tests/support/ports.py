@@ -13,7 +13,10 @@ from collections.abc import Iterator
 
 @contextlib.contextmanager
 def held(port: int = 0) -> Iterator[int]:
-    """Keep this loopback port, or a free one, from being assigned automatically. A server can still bind it."""
+    """Keep this loopback port, or a free one, from being assigned automatically. A server can still bind it.
+
+    Only Linux can reserve a port in this way. On other systems, the port is merely free at the start.
+    """
     with socket.socket() as holder:
         holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         holder.bind(("127.0.0.1", port))

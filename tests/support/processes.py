@@ -32,9 +32,9 @@ def _state(pid: int) -> str:
 
 
 def _ps(column: str) -> dict[int, str]:
-    """Return one column for each process, except for ps itself."""
+    """Return one column for each process, except for ps itself. A test may have emptied PATH."""
     with subprocess.Popen(
-        ["ps", "-A", "-o", "pid=", "-o", f"{column}="], stdout=subprocess.PIPE, text=True
+        ["/bin/ps", "-A", "-o", "pid=", "-o", f"{column}="], stdout=subprocess.PIPE, text=True
     ) as ps:
         return {int(pid): value for pid, value in map(str.split, ps.stdout) if int(pid) != ps.pid}
 

@@ -17,6 +17,7 @@ from dataclasses import dataclass, field
 from types import TracebackType
 from urllib.parse import unquote, urlsplit, urlunsplit
 
+from tests.support.ports import held
 from tests.support.resp import ReplyCounter, RequestSplitter, name_of
 
 CHUNK = 65536
@@ -67,7 +68,7 @@ class FaultProxy:
         self._server: asyncio.Server | None = None
         self._links: set[Link] = set()
         self._port = 0
-        self._reservation: socket.socket | None = None
+        self._reservation = contextlib.ExitStack()
         self.faults = Faults()
         self.counts = Counts()
 
@@ -95,18 +96,11 @@ class FaultProxy:
     async def close(self) -> None:
         """Stop permanently and release the port."""
         await self.stop()
-        if self._reservation is not None:
-            self._reservation.close()
-            self._reservation = None
+        self._reservation.close()
 
     async def start(self) -> None:
         """Start listening, on the same port as before if this is a restart."""
-        if self._reservation is None:
-            # A bound socket reserves the port, and connections to it are refused while nothing listens.
-            self._reservation = socket.socket()
-            self._reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            self._reservation.bind(("127.0.0.1", 0))
-            self._port = self._reservation.getsockname()[1]
+        self._port = self._port or self._reservation.enter_context(held())
         self._server = await asyncio.start_server(self._accept, "127.0.0.1", self._port)
         if self.bytes_per_s:  # a small receive window keeps the sender from getting far ahead
             self._server.sockets[0].setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, CHUNK)
@@ -304,8 +298,8 @@ class Link:
         return True
 
     async def _next_data(self) -> bytes:
-        held, self._held = self._held, b""
-        return held or await self._from_client.read(CHUNK)
+        data, self._held = self._held, b""
+        return data or await self._from_client.read(CHUNK)
 
     async def _quiet(self) -> bool:
         """Return whether the client stays quiet for a moment. Data that arrives is kept for the next read."""

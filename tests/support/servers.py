@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import enum
 import os
 import shutil
@@ -17,10 +18,12 @@ import pytest
 
 import emq
 from emq.embedded.programs import bundled
+from tests.support.processes import children
 from tests.support.requirements import missing
 from tests.support.resp import packed
 
 LAUNCHER = Path(emq.__file__).parent / "embedded" / "launcher.py"
+LAUNCHER_MODE = "kernel" if sys.platform == "linux" else "watch"
 FALLBACK = Path(emq.__file__).parent / "embedded" / "fakeredis_server.py"
 START_WITHIN_S = 60.0
 
@@ -61,6 +64,19 @@ def require_server(kind: Kind) -> str:
     return binary_of(kind) or missing(f"a {kind} server")
 
 
+def start_guarded(program: Sequence[str], folder: Path) -> subprocess.Popen[bytes]:
+    """Start a program in ``folder``, with its output in the file ``log``. It is stopped when this process exits."""
+    with (folder / "log").open("ab") as log:
+        return subprocess.Popen(
+            [sys.executable, "-I", "-S", str(LAUNCHER), LAUNCHER_MODE, str(os.getpid()), *program],
+            stdin=subprocess.DEVNULL,
+            stdout=log,
+            stderr=log,
+            cwd=folder,
+            start_new_session=True,
+        )
+
+
 class ServerProcess:
     """A server of ``kind`` with its files in ``folder``. It always exits with the test process.
 
@@ -84,22 +100,16 @@ class ServerProcess:
 
     @property
     def pid(self) -> int:
+        """The pid of the server itself. In ``watch`` mode, ``process`` is the launcher, and the server its child."""
         assert self.process is not None, "the server was not started"
-        return self.process.pid
+        launched = children(self.process.pid) if LAUNCHER_MODE == "watch" else []
+        return launched[0] if launched else self.process.pid
 
     def start(self) -> ServerProcess:
         """Start the server and wait until it answers."""
         assert self.process is None, "the server runs already"
         self.folder.mkdir(parents=True, exist_ok=True)
-        with (self.folder / "log").open("ab") as log:
-            self.process = subprocess.Popen(
-                [sys.executable, "-I", "-S", str(LAUNCHER), "kernel", str(os.getpid()), *self._program()],
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
-                cwd=self.folder,
-                start_new_session=True,
-            )
+        self.process = start_guarded(self._program(), self.folder)
         self._wait_until_it_answers()
         return self
 
@@ -188,7 +198,9 @@ class ServerProcess:
 
     def _end(self, number: signal.Signals) -> None:
         assert self.process is not None, "the server was not started"
-        os.kill(self.process.pid, signal.SIGCONT)
-        self.process.send_signal(number)
+        pid = self.pid
+        with contextlib.suppress(ProcessLookupError):  # the server has exited by itself
+            os.kill(pid, signal.SIGCONT)
+            os.kill(pid, number)
         self.process.wait(60)
         self.process = None

@@ -5,12 +5,10 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import itertools
-import os
 import re
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -18,7 +16,7 @@ from pathlib import Path
 from emq.keys import Keyspace
 from emq.keys import slot as slot_of
 from tests.support.ports import free_ports
-from tests.support.servers import LAUNCHER, Kind, ServerProcess, binary_of, require_server
+from tests.support.servers import Kind, ServerProcess, binary_of, require_server, start_guarded
 from tests.support.waiting import eventually, until
 
 
@@ -219,18 +217,6 @@ class SentinelGroup:
                 return wire.recv(65536)
         except OSError:
             return b""
-
-
-def start_guarded(program: list[str], folder: Path) -> subprocess.Popen[bytes]:
-    """Start a program that is killed when this process exits."""
-    with (folder / "log").open("ab") as log:
-        return subprocess.Popen(
-            [sys.executable, "-I", "-S", str(LAUNCHER), "kernel", str(os.getpid()), *program],
-            stdin=subprocess.DEVNULL,
-            stdout=log,
-            stderr=log,
-            start_new_session=True,
-        )
 
 
 def make_certificate(folder: Path) -> tuple[Path, Path]:

@@ -25,7 +25,7 @@ from tests.support.log_events import records
 from tests.support.processes import alive, children
 from tests.support.requirements import needs_proc
 from tests.support.resp import packed
-from tests.support.servers import LAUNCHER, REAL_KINDS, Kind, binary_of, require_server
+from tests.support.servers import LAUNCHER, LAUNCHER_MODE, REAL_KINDS, Kind, binary_of, require_server
 from tests.support.waiting import eventually
 
 pytestmark = pytest.mark.slow
@@ -555,7 +555,7 @@ def launch(mode: str, parent: int, *program: str) -> subprocess.Popen[bytes]:
     )
 
 
-@pytest.mark.parametrize("mode", ["kernel", "watch"])
+@pytest.mark.parametrize("mode", sorted({LAUNCHER_MODE, "watch"}))
 def test_launcher_does_not_start_the_server_if_its_parent_has_exited(mode: str) -> None:
     gone = subprocess.Popen(["true"])
     gone.wait()
@@ -565,9 +565,9 @@ def test_launcher_does_not_start_the_server_if_its_parent_has_exited(mode: str) 
     assert launched.wait(60) == EXIT_PARENT_GONE
 
 
-@pytest.mark.parametrize("mode", ["kernel", "watch"])
+@pytest.mark.parametrize("mode", sorted({LAUNCHER_MODE, "watch"}))
 def test_launcher_exits_with_the_exec_failure_code_for_a_non_executable_file(mode: str) -> None:
-    assert launch(mode, os.getpid(), "/etc/hostname").wait(60) == EXIT_CANNOT_RUN
+    assert launch(mode, os.getpid(), "/etc/hosts").wait(60) == EXIT_CANNOT_RUN
 
 
 def test_launcher_in_watch_mode_stops_the_server_when_the_parent_dies() -> None:

@@ -15,6 +15,7 @@ from emq.errors import MalformedArgument
 from emq.monitoring import prometheus
 from emq.monitoring.metrics import Metric
 from emq.worker.options import WorkerStats
+from tests.support.requirements import needs_proc
 
 
 def scrape(port: int) -> dict[str, dict[frozenset[str], float]]:
@@ -48,7 +49,17 @@ async def test_endpoint_serves_current_queue_and_worker_metrics(
     assert after["emq_jobs"][frozenset([queue, "pending"])] == 1
     assert after["emq_jobs"][frozenset([other, "pending"])] == 0
     assert after["emq_worker_jobs"][frozenset([queue, "completed"])] == 3
-    assert after["process_resident_memory_bytes"][frozenset()] > 0
+
+
+@needs_proc
+async def test_endpoint_serves_the_process_metrics() -> None:
+    async def collect() -> Iterable[Metric]:
+        return []
+
+    async with prometheus.serving(0, collect) as port:
+        samples = await asyncio.to_thread(scrape, port)
+
+    assert samples["process_resident_memory_bytes"][frozenset()] > 0
 
 
 async def test_port_in_use_raises_a_clear_error() -> None:
