@@ -14,7 +14,7 @@ from codemojex.config.settings import read_settings
 from tests.support.requirements import require_program
 
 ROOT = Path(__file__).parents[2]
-UNITS = sorted((ROOT / "deploy/systemd").iterdir())
+UNITS = sorted((ROOT / "deploy/systemd").glob("[!.]*"))
 
 
 @pytest.mark.parametrize("unit", UNITS, ids=lambda path: path.name)

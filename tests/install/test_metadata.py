@@ -56,7 +56,9 @@ def test_registry_references_are_distinguished_from_paths(template, is_reference
 
 
 def test_the_wheel_contains_the_mini_apps_page(game_wheel):
-    page = {file.relative_to(ROOT).as_posix() for file in (ROOT / "codemojex/miniapp/static").rglob("*.*")}
+    page = {
+        file.relative_to(ROOT).as_posix() for file in (ROOT / "codemojex/miniapp/static").rglob("[!.]*.*")
+    }
     with ZipFile(game_wheel) as archive:
         assert page | {"codemojex/miniapp/static/index.html"} <= set(archive.namelist())
 

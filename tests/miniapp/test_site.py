@@ -40,7 +40,7 @@ def test_page_on_a_local_host_loads_nothing_from_telegram():
 
 
 def test_every_asset_of_the_page_has_a_known_type():
-    assets = {f"static/{file.relative_to(STATIC_DIR)}" for file in STATIC_DIR.rglob("*.*")}
+    assets = {f"static/{file.relative_to(STATIC_DIR)}" for file in STATIC_DIR.rglob("[!.]*.*")}
     source_only = {each for each in assets if each.endswith((".html", ".d.ts", ".json"))}
     assert assets - source_only <= Site("https://game.example").files.keys()
 
@@ -55,7 +55,7 @@ def test_scripts_are_served_without_comments_and_keep_their_line_numbers(tmp_pat
 def test_the_page_downloads_every_module_and_style_sheet_that_it_does_not_contain():
     text, _ = page()
     files = json.loads(re.search('id="boot-data".*?>(.*?)</script>', text)[1])["files"]
-    sources = {file.relative_to(STATIC_DIR).as_posix() for file in STATIC_DIR.rglob("*.*")}
+    sources = {file.relative_to(STATIC_DIR).as_posix() for file in STATIC_DIR.rglob("[!.]*.*")}
     others = {each for each in sources - set(files) if not each.endswith((".html", ".d.ts"))}
     assert others == {"boot.css", "boot.js", "platform/transport.js", "types.js"}
 
