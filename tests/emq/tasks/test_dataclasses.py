@@ -240,6 +240,7 @@ def payload_or_none(task, value):
         return None
 
 
+@pytest.mark.slow  # `make test` does not unpack the previous release
 @pytest.mark.parametrize(
     "seed", [0, *(pytest.param(seed, marks=pytest.mark.thorough) for seed in range(1, 4))]
 )
