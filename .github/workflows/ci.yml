@@ -44,6 +44,26 @@ jobs:
 
       - run: make test
 
+  # The game does not run on Windows, but emq does. `make test-platforms` runs the same checks under Wine.
+  emq-on-windows:
+    runs-on: windows-2025
+    timeout-minutes: 30
+    defaults:
+      run:
+        shell: cmd
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.11"
+
+      - run: python -m pip install "./packaging/emq[django,reload,testing]" freezegun pytest-django
+
+      - run: python -m pytest --noconftest -p no:asyncio -c packaging/emq/pyproject.toml --rootdir . tests/platforms/windows/checks.py
+
   ci:
     runs-on: ubuntu-24.04
     # Debian packages Chromium without snap, and .ci/run installs it when it runs as root.

@@ -1,0 +1,1 @@
+"""Trials of other operating systems on Linux, which `make test-platforms` runs."""
