@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import copy
 import functools
 import time
 from concurrent.futures import Future
@@ -41,7 +40,7 @@ class CacheLoan:
         pool, backends = self._pool, self._lazy | self._created
         caches, has_own = pool.caches, pool.variable.get(None) is not None
         if not has_own:
-            changes.append(pool.variable.set(copy.copy(pool.no_backends)))
+            changes.append(pool.variable.set(pool.empty_value or {}))
         for alias in backends:
             # `caches[alias]` would create a backend if the context has none.
             if has_own and self._home is pool.first and hasattr(caches._connections, alias):
@@ -73,6 +72,7 @@ class _Pool:
 
     Attributes:
         variable: the context variable in which Django keeps the backends.
+        empty_value: its value without backends. In an older asgiref, that is a dictionary, which jobs must not share.
         first: holds, while it is free, the one loan that keeps any backends that the worker's context already has. So
             a job sees what startup or a test did to them.
         others: the other free loans. The last is taken first, so that no more are connected than jobs have run at once.
@@ -88,7 +88,7 @@ class _Pool:
         probe = Context()
         probe.run(caches.__setitem__, "probe", None)
         probe.run(caches.__delitem__, "probe")
-        [(self.variable, self.no_backends)] = probe.items()
+        [(self.variable, self.empty_value)] = probe.items()
         self.first: list[CacheLoan] = []
         self.others: list[CacheLoan] = []
         self.first.append(CacheLoan(self, self.first))
