@@ -12,7 +12,6 @@ import sys
 import sysconfig
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from importlib.util import find_spec
 from pathlib import Path
 
 import httpx
@@ -116,11 +115,8 @@ def test_fastapi_returns_the_typed_result_of_a_task(shell: Shell) -> None:
 
 @pytest.fixture
 def shop(shell: Shell) -> Shell:
-    """A shell in a copy of the Django project, with the import that the installed version of Django needs."""
+    """A shell in an unchanged copy of the Django project. `make test-django` repeats its tests on Django 6."""
     shutil.copytree(EXAMPLES / "django_shop", shell.folder, dirs_exist_ok=True)
-    if find_spec("django.tasks") is None:
-        for file in shell.folder.glob("shop/*.py"):
-            file.write_text(file.read_text().replace("from django.tasks", "from django_tasks"))
     shell.env.pop("PGDATABASE", None)
     return shell
 

@@ -2,9 +2,13 @@ from datetime import timedelta
 
 from django.contrib.auth.models import User
 from django.core.mail import send_mail
-from django.tasks import task
 
 from emq.django import options, report_progress
+
+try:
+    from django.tasks import task
+except ImportError:  # Django 5.2 gets the Tasks framework from the package django-tasks
+    from django_tasks import task
 
 
 @task

@@ -2,10 +2,14 @@ from django.contrib.auth.models import User
 from django.db import transaction
 from django.http import HttpResponse, JsonResponse
 from django.shortcuts import redirect
-from django.tasks.exceptions import TaskResultDoesNotExist, TaskResultMismatch
 from django.urls import path
 
 from .tasks import export_emails, send_welcome
+
+try:
+    from django.tasks.exceptions import TaskResultDoesNotExist, TaskResultMismatch
+except ImportError:  # Django 5.2
+    from django_tasks.exceptions import TaskResultDoesNotExist, TaskResultMismatch
 
 
 @transaction.atomic
