@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play tour test test-all test-lowest test-lowest-emq test-python test-django coverage faults test-systemd soak soak-workers soak-outbox style lint lint-js types docs site reference bench bench-peers bench-growth audit-deps check-wheels clean picture screenshots freeze-release test-release previous-release
+.PHONY: help install play tour test test-all test-lowest test-lowest-emq test-python test-django test-platforms coverage faults test-systemd soak soak-workers soak-outbox style lint lint-js types docs site reference bench bench-peers bench-growth audit-deps check-wheels clean picture screenshots freeze-release test-release previous-release
 
 SUPPORTED_PYTHONS := $(shell sed -n 's/.*"Programming Language :: Python :: \(3\.[0-9]*\)".*/\1/p' pyproject.toml)
 IS_USABLE := -c 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1
@@ -115,11 +115,14 @@ test-python: $(VENV)/tests previous-release ## Run the quick tests and flows on 
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
 	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) $(ARGS)
 
-test-django: $(VENV)/tests ## Run emq's Django tests on Django 6, with Python 3.12 or later, or WITH=VERSION.
+test-django: $(VENV)/tests ## Run emq's Django tests and example on Django 6, with Python 3.12 or later, or WITH=VERSION.
 	@$(UV) venv --clear --python $(or $(WITH),$(firstword $(wildcard $(HOME)/.pyenv/versions/3.1[2-9]*/bin/python)),">=3.12") build/$@
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
 	@$(UV) pip install --python build/$@ "django>=6,<7"
-	@build/$@/bin/python -m pytest tests/emq/django $(ARGS)
+	@build/$@/bin/python -m pytest tests/emq/django tests/examples/test_examples.py -k django $(ARGS)
+
+test-platforms: $(VENV)/tests ## On Linux, run the quick tests under an imitation of macOS, and emq under Wine. SYSTEM=macos or windows chooses one.
+	@status=0; for system in $(or $(SYSTEM),macos windows); do $(BIN)/python -m tests.platforms.$$system $(ARGS) || status=1; done; exit $$status
 
 coverage: $(VENV)/tests previous-release ## Measure the coverage of the quick tests and flows, and write build/coverage/html/index.html.
 	@$(UV) venv --clear --python $(BIN)/python build/$@

@@ -1,0 +1,1 @@
+"""Runs `make play` and `make test` under an imitation of macOS."""
