@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import contextlib
 import json
+import signal
 import socket
 import subprocess
 import sys
@@ -27,6 +28,7 @@ def main() -> None:
         "--fakeredis", action="store_true", help="use no real server, like the workflow's job"
     )
     options, pytest_arguments = parser.parse_known_args()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that Wine and the server are stopped too
     wine = Wine(ROOT / "build/platforms/windows")
     try:
         with wine.running():

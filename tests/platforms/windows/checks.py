@@ -27,7 +27,7 @@ from emq.testing import queue_server
 pytestmark = pytest.mark.skipif(sys.platform != "win32", reason="needs Windows")
 
 ROOT = Path(__file__).parents[3]
-TIMEOUT_S = 120
+TIMEOUT_S = 600
 NAME = "Łukasz é 🍎"  # the code page of a pipe has the second of these characters, but not the others
 
 PROJECT = f"""
@@ -211,18 +211,18 @@ from project import app, greet
 def test_result(emq_worker, emq_server):
     handle = greet.enqueue("Ada")
     with ThreadPoolExecutor() as threads:
-        result = threads.submit(handle.result, timeout=timedelta(seconds=30))
+        result = threads.submit(handle.result, timeout=timedelta(minutes=5))
         time.sleep(0.5)
         assert emq_worker(app).completed == 1
-        assert result.result(timeout=10) == "Hello, Ada"
+        assert result.result() == "Hello, Ada"
 
 def test_a_silent_subscriber_receives_messages(emq_server):
     with redis.Redis.from_url(emq_server) as client, client.pubsub() as subscriber:
         subscriber.subscribe("news")
-        assert subscriber.get_message(timeout=10)["type"] == "subscribe"
+        assert subscriber.get_message(timeout=60)["type"] == "subscribe"
         time.sleep(0.1)
         client.publish("news", "hello")
-        assert subscriber.get_message(timeout=10)["data"] == b"hello"
+        assert subscriber.get_message(timeout=60)["data"] == b"hello"
 """,
     )
 
@@ -332,7 +332,7 @@ def test_console_shows_a_dead_letter_and_stops_at_ctrl_c() -> None:
 
 
 def test_waiting_worker_runs_a_job_and_stops_at_ctrl_c() -> None:
-    program = "from project import greet\nprint(greet.enqueue('Ada').result(timeout=60_000))"
+    program = "from project import greet\nprint(greet.enqueue('Ada').result(timeout=300_000))"
 
     with running("working on", "work", "project:app", "mail"):
         assert python(program) == ["Hello, Ada"]

@@ -7,6 +7,7 @@ import fcntl
 import os
 import platform
 import shutil
+import signal
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -122,6 +123,8 @@ class Wine:
 
     def open_cmd(self, **variables: str) -> None:
         """Run the Windows command prompt in this terminal."""
+        # Ctrl-C is meant for the command that runs in cmd. Unlike a handler, SIG_IGN would be inherited by it.
+        signal.signal(signal.SIGINT, lambda *_: None)
         subprocess.run([self._wine, "cmd"], env=self._environment | variables, cwd=self.checkout, check=False)
 
     def _install_python(self) -> None:
