@@ -6,7 +6,7 @@ import contextlib
 import functools
 import time
 from concurrent.futures import Future
-from contextvars import Context, Token
+from contextvars import Context, ContextVar, Token
 from typing import Any
 
 RECONNECT_INTERVAL_S = 5.0
@@ -77,6 +77,12 @@ class _Pool:
             a job sees what startup or a test did to them.
         others: the other free loans. The last is taken first, so that no more are connected than jobs have run at once.
     """
+
+    caches: Any
+    settings: dict[str, dict[str, Any]]
+    aliases: list[str]
+    variable: ContextVar[Any]
+    empty_value: Any
 
     def __init__(self) -> None:
         from django.core.cache import caches

@@ -61,7 +61,7 @@ class LoopGuard:
         self._limit_s = STUCK_AFTER_LEASES * self._lease_s
         self.dispatcher = dispatcher
         self._completer = completer
-        self.loop = asyncio.get_running_loop()
+        self.loop: asyncio.AbstractEventLoop = asyncio.get_running_loop()
         self._loop_thread_id = threading.get_ident()
         self._pinged_at: float | None = None
         self._sampled_at = self._blocker_since = time.monotonic()
