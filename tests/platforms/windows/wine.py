@@ -122,8 +122,8 @@ class Wine:
             raise subprocess.CalledProcessError(process.returncode, " ".join(command))
 
     def open_cmd(self, **variables: str) -> None:
-        """Run the Windows command prompt in this terminal."""
-        # Ctrl-C is meant for the command that runs in cmd. Unlike a handler, SIG_IGN would be inherited by it.
+        """Run the Windows command prompt in this terminal. Unlike that of Windows, Wine 8's cmd exits at Ctrl-C."""
+        # Leave Ctrl-C to cmd and its commands. They would inherit SIG_IGN, so this is a handler that does nothing.
         signal.signal(signal.SIGINT, lambda *_: None)
         subprocess.run([self._wine, "cmd"], env=self._environment | variables, cwd=self.checkout, check=False)
 
