@@ -11,6 +11,7 @@ import pwd
 import resource
 import shlex
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -128,6 +129,7 @@ def main() -> None:
     options, pytest_arguments = parser.parse_known_args()
     if sys.platform != "linux":
         sys.exit("The imitation needs Linux. On a Mac, run `make test`.")
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the copy is deleted then too
 
     # The user may be unable to read this checkout, and TMPDIR may be too long for the imitation of Apple's.
     with tempfile.TemporaryDirectory(prefix="mac-", dir="/tmp") as folder:
