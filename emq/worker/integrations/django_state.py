@@ -43,7 +43,7 @@ async def _call_with_own_state(function: Callable[..., Awaitable[T]], *args: Any
         return await function(*args)
     finally:
         # The worker reuses an asyncio task for the next job only if its context is as it was.
-        for change in reversed(changes):
+        for change in changes:
             change.var.reset(change)
         if loan is not None:
             after_threads(loan.give_back)
