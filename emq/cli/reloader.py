@@ -33,7 +33,7 @@ def reload_on_changes(folders: Sequence[str]) -> None:
         die_with_parent(int(lifeline))
         return
     if os.name != "posix":
-        raise EmqError("--reload needs Linux, macOS or another Unix")
+        raise EmqError("--reload needs Linux, macOS or another Unix; restart the worker after each change")
     start_worker_logging(None, supervised=False)
     changes = _watch(folders)
     next(changes, None)  # start watching first, so that no change is missed

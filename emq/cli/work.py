@@ -292,7 +292,7 @@ def work(
 def _supervise(config: Config, processes: int) -> tuple[Totals, bool]:
     if os.name != "posix":
         raise typer.BadParameter(
-            "needs Linux, macOS or another Unix",
+            "needs Linux, macOS or another Unix; start separate workers without it",
             param_hint="--max-jobs" if config.max_jobs else "--processes",
         )
     if processes > 1 and os.environ.get("EMQ_NODE"):

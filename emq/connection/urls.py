@@ -162,6 +162,9 @@ def parse_url(url: str) -> Endpoint:
         raise MalformedUrl(f"a server URL must start with {_SCHEMES_HINT}")
     scheme, rest = url.split("://", 1)
     kind, tls = _SCHEMES.get(scheme.lower(), (None, False))
+    if url[0] in "\"' " or (url[-1] == " " and "?" not in rest and kind is not Kind.UNIX):
+        # cmd's `set` and Docker's `--env-file` keep quotes and spaces in a variable.
+        raise MalformedUrl("the server URL starts or ends with a quote or a space: remove it")
     if kind is None:
         raise MalformedUrl(f"unknown URL scheme: use {_SCHEMES_HINT}")
     try:

@@ -211,7 +211,8 @@ class EmbeddedServer:
         """
         if not hasattr(asyncio, "open_unix_connection"):
             raise NoServer(
-                "an embedded queue server needs Linux or macOS: start a Redis or Valkey, and connect to its URL"
+                "an embedded queue server needs Linux or macOS: start Valkey or Redis in WSL 2, in a container or on "
+                "another machine, and set REDIS_URL to its URL"
             )
         server = cls(ServerFolder(folder), binary, persist, may_start_empty, port, hz)
         await server.ensure()

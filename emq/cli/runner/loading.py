@@ -143,8 +143,10 @@ def _load(path: str, role: str) -> Any:
     module, _, name = path.partition(":")
     if not module or not name:
         raise LoadError(f"{role} must be MODULE:NAME, like app.letters:send, not {path!r}")
-    if module.startswith(".") or "/" in module:
-        raise LoadError(f"{module!r} must be a module name such as app.letters, not a file path")
+    if module.startswith(".") or "/" in path or "\\" in path:
+        raise LoadError(
+            f"{role} must be a module name such as letters:app, not a file path; run this in the module's folder"
+        )
     if sys.path[:1] != [os.getcwd()]:
         sys.path.insert(0, os.getcwd())
     try:

@@ -336,6 +336,9 @@ async def test_the_handler_can_be_one_task_or_several(
     [
         ("letters", "must be MODULE:NAME"),
         ("./letters.py:send", "not a file path"),
+        (r"C:\My Jobs\letters.py:send", "not a file path"),
+        ("C:/jobs/letters.py:send", "not a file path"),
+        (r"jobs\letters:send", "not a file path"),
         ("letters.py:send", "use letters:send"),
         ("lettres:send", "module lettres is not installed, and is not in {folder}"),
         ("letters.more:send", "module letters.more is not installed"),

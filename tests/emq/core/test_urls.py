@@ -122,3 +122,25 @@ def test_valkey_schemes_are_aliases_of_redis_schemes(rest: str) -> None:
     redis, valkey = parse_url(f"redis{rest}"), parse_url(f"valkey{rest}")
 
     assert (valkey.kind, valkey.tls, valkey.hosts) == (redis.kind, redis.tls, redis.hosts)
+
+
+@pytest.mark.parametrize(
+    "url",
+    [
+        '"redis://:{}@h:1"',
+        "'redis://:{}@h'",
+        " redis://:{}@h:1",
+        "redis://:{}@h:1 ",
+        "redis://:{}@h ",
+        "redis://:{}@h/0 ",
+    ],
+)
+def test_a_quote_or_space_that_a_shell_kept_is_named(url: str) -> None:
+    with pytest.raises(MalformedUrl, match="quote or a space") as refused:
+        parse_url(url.format(SECRET))
+    assert SECRET not in str(refused.value)
+
+
+def test_a_password_or_a_socket_s_path_may_end_with_a_space() -> None:
+    assert parse_url("redis://h?password=a ").options["password"] == "a "
+    assert parse_url("unix:///run/a ").options["path"] == "/run/a "
