@@ -34,8 +34,8 @@ CONFLICTS = [
         ["test_a_child_has_the_options_of_its_task"],
     ),
     (
-        ["d5ff041", "74df03b"],
-        "A test lists the Lua scripts, and there are new ones for the hooks of dead jobs.",
+        ["d5ff041", "74df03b", "1fb591d"],
+        "A test lists the Lua scripts, and later releases have more of them.",
         ["test_every_script_has_a_calling_method"],
     ),
     (
