@@ -31,7 +31,7 @@ async def take_turns(
 ) -> WorkerStats:
     """Run the workers in turn until none finds a job, then skip to the next delayed job, and repeat."""
     remaining_ms = math.inf if skip_delays is True else to_ms(skip_delays or 0, "skip_delays")
-    turns, total, idle_skips = deque(first_turns), WorkerStats(), 0
+    turns, total, idle_skips, last_claimed = deque(first_turns), WorkerStats(), 0, -1
     while True:
         turns_left, idle_skips = len(turns), idle_skips + 1
         while turns_left:
@@ -51,8 +51,15 @@ async def take_turns(
             if find_new_turns and (new_turns := await find_new_turns()):
                 turns += new_turns
                 turns_left = len(turns)
-        if not remaining_ms or (skip := await _skip_to_next_job(turns, remaining_ms)) is None:
+        if not remaining_ms:
             return total
+        if (skip := await _skip_to_next_job(turns, remaining_ms)) is None:
+            # A worker may have promoted a job after its last claim. Other waiting jobs, such as those of a paused
+            # lane, can never be claimed, so look only once more.
+            if total.claimed == last_claimed or not any([(await one.counts()).waiting for one, _ in turns]):
+                return total
+            last_claimed = total.claimed
+            continue
         if idle_skips > max_idle_skips and skip_delays is True:
             raise EmqError(
                 f"skipped {max_idle_skips} delays and no job finished; "

@@ -9,6 +9,7 @@ from itertools import pairwise
 import pytest
 
 import emq
+from emq.keys import Keyspace
 
 pytestmark = pytest.mark.slow
 
@@ -106,3 +107,21 @@ def test_a_job_that_finishes_in_any_queue_resets_the_count_of_idle_skips(emq_wor
         emq_worker(app, skip_delays=True)
 
     assert ran == ["at 3", "at 7"]
+
+
+def test_a_job_that_is_promoted_after_a_worker_s_last_claim_still_runs(emq_worker, monkeypatch):
+    run = emq.Worker.run
+
+    async def run_and_promote(worker, **options):
+        await run(worker, **options)
+        queue = worker._queue
+        if queue.name == "mail" and not ran:
+            await queue.conn.command("ZADD", Keyspace("mail").schedule, "XX", 0, handle.id)
+            await queue.promote()
+
+    monkeypatch.setattr(emq.Worker, "run", run_and_promote)
+    handle = note.using(delay=timedelta(hours=1)).enqueue("late")
+
+    emq_worker(app, skip_delays=True)
+
+    assert ran == ["late"]
