@@ -7,7 +7,7 @@ from datetime import datetime
 
 from ..connection.connector import Connector
 from ..connection.resp import Reply, ServerError, checked, pack_script, pairs
-from ..ids import EPOCH_MS, encode, gate, is_valid
+from ..ids import EPOCH_MS, MAX_SNOWFLAKE, encode, gate, is_valid
 from ..keys import Keyspace
 from ..results import Refused, Requeued
 from ..scripts import script
@@ -161,7 +161,7 @@ class DeadLetters:
 
 async def purge_page(conn: Connector, keys: Keyspace, before_ms: int, cursor: bytes) -> tuple[bytes, int]:
     """Purge one page of dead letters. Return the next cursor (empty after the last page) and the number deleted."""
-    first = encode("JOB", max(0, before_ms - EPOCH_MS) << 22)[3:]
+    first = encode("JOB", min(max(0, before_ms - EPOCH_MS) << 22, MAX_SNOWFLAKE))[3:]
     args = (max(0, before_ms), first, cursor, _PURGE_BATCH_SIZE)
     deleted_count, examined_count, last_id = await conn.run(
         script("dead_purge"), (keys.dead, keys.base), args

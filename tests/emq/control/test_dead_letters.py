@@ -239,6 +239,14 @@ async def test_purge_handles_more_jobs_than_fit_in_one_step(letters: DeadLetters
     assert await letters.count() == 0
 
 
+@pytest.mark.parametrize(("year", "deleted_count"), [(1, 0), (2023, 0), (2100, 2), (9999, 2)])
+async def test_purge_accepts_a_time_that_no_id_can_hold(lanes, letters, make, year, deleted_count):
+    await make_dead_letter(lanes, A)
+    await make.conn.command("ZADD", make.keys.dead, 0, emq.mint("JOB"))  # this one is judged by its id
+
+    assert await letters.purge(before=datetime(year, 12, 31, tzinfo=UTC)) == deleted_count
+
+
 async def test_corrupt_dead_row_is_shown_with_defaults(letters: DeadLetters, make: Maker) -> None:
     id = emq.mint("JOB")
     await make.conn.command("ZADD", make.keys.dead, 0, id)
