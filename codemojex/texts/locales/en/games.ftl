@@ -70,8 +70,8 @@ pins = 📌 Pinned: { $slots }
 pins-rest =
     { $n ->
         [0] Every spot is pinned. Tap ✅ to submit this guess, or send /unpin to change it.
-        [1] Send just the missing emoji, or all { $places } as usual.
-       *[other] Send just the { $n } missing emojis, or all { $places } as usual.
+        [1] Send just the missing emoji. Pins also apply if you send all { $places }.
+       *[other] Send just the { $n } missing emojis. Pins also apply if you send all { $places }.
     }
 pins-none = Nothing is pinned. To keep 🍌 in spot 3 of every guess, send <code>/pin 3 🍌</code>.
 pins-cleared = 📌 Unpinned. Every spot is free now.

@@ -177,7 +177,7 @@ only-in-private = That only works in a private chat. Message me at { $bot }.
 only-in-private-nameless = That only works in a private chat with me.
 
 aside-edited = ✏️ Edited messages don't count. Send your guess as a new message.
-aside-anonymous = 🎭 Anonymous admins and channels can't play. Send your guess from your own account.
+aside-anonymous = 🎭 Anonymous admins and channels can't play. Send commands and guesses from your own account.
 aside-no-text = 🙈 I can only read text. Send your emojis as a regular message.
 aside-playing = To guess, send emojis or their names.
 aside-elsewhere = This game doesn't use { $symbols }.

@@ -63,8 +63,8 @@ pins = 📌 Fijados: { $slots }
 pins-rest =
     { $n ->
         [0] Ya fijaste todos los lugares. Toca ✅ para enviar este intento o usa /unpin para cambiarlo.
-        [1] Envía solo el emoji que falta, o los { $places } como siempre.
-       *[other] Envía solo los { $n } emojis que faltan, o los { $places } como siempre.
+        [1] Envía solo el emoji que falta. Lo fijado se mantiene aunque envíes los { $places }.
+       *[other] Envía solo los { $n } emojis que faltan. Lo fijado se mantiene aunque envíes los { $places }.
     }
 pins-none = No hay nada fijado. Para dejar 🍌 en el lugar 3 de cada intento, envía <code>/pin 3 🍌</code>.
 pins-cleared = 📌 Listo. Ya no queda nada fijado.

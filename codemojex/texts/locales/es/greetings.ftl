@@ -185,7 +185,7 @@ only-in-private = Eso solo funciona por privado. Escríbeme a { $bot }.
 only-in-private-nameless = Eso solo funciona en un chat privado conmigo.
 
 aside-edited = ✏️ Los mensajes editados no cuentan. Envía tu intento en un mensaje nuevo.
-aside-anonymous = 🎭 Los admins anónimos y los canales no pueden jugar. Envía tu intento desde tu propia cuenta.
+aside-anonymous = 🎭 Los admins anónimos y los canales no pueden jugar. Envía los comandos y los intentos desde tu propia cuenta.
 aside-no-text = 🙈 Solo sé leer texto. Envía tus emojis en un mensaje normal.
 aside-playing = Para hacer un intento, envía emojis o sus nombres.
 aside-elsewhere = En esta partida no hay { $symbols }.

@@ -63,8 +63,8 @@ pins = 📌 Fixados: { $slots }
 pins-rest =
     { $n ->
         [0] Todas as posições estão fixadas. Toque em ✅ para enviar este palpite ou mande /unpin para mudar.
-        [1] Mande só o emoji que falta, ou os { $places } como sempre.
-       *[other] Mande só os { $n } emojis que faltam, ou os { $places } como sempre.
+        [1] Mande só o emoji que falta. O que está fixado vale mesmo se você mandar os { $places }.
+       *[other] Mande só os { $n } emojis que faltam. O que está fixado vale mesmo se você mandar os { $places }.
     }
 pins-none = Nada fixado. Para manter 🍌 na posição 3 em todos os palpites, mande <code>/pin 3 🍌</code>.
 pins-cleared = 📌 Pronto. Todas as posições estão livres.

@@ -185,7 +185,7 @@ only-in-private = Isso só funciona no privado. Fale comigo em { $bot }.
 only-in-private-nameless = Isso só funciona no privado comigo.
 
 aside-edited = ✏️ Mensagens editadas não contam. Mande seu palpite em uma nova mensagem.
-aside-anonymous = 🎭 Admins anônimos e canais não podem jogar. Mande o palpite pela sua própria conta.
+aside-anonymous = 🎭 Admins anônimos e canais não podem jogar. Mande os comandos e os palpites pela sua própria conta.
 aside-no-text = 🙈 Só sei ler texto. Mande os emojis em uma mensagem normal.
 aside-playing = Para dar um palpite, mande os emojis ou os nomes deles.
 aside-elsewhere = Esta partida não usa { $symbols }.
