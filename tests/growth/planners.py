@@ -13,6 +13,17 @@ Preparation = Callable[[Connection], None]
 _PRETENDED_PLAYERS = 1_000_000
 
 
+def disable_autovacuum(tx: Connection) -> None:
+    """Keep PostgreSQL from vacuuming or analyzing the tables at a moment of its own choice.
+
+    After a vacuum, an index-only scan reads no rows. If only the smaller population had been vacuumed, the reads of
+    such a scan would seem to grow.
+    """
+    if tx.dialect.name == "postgresql":
+        for table in metadata.tables:
+            tx.exec_driver_sql(f"ALTER TABLE {table} SET (autovacuum_enabled = false)")
+
+
 def analyze(tx: Connection) -> None:
     """Gather statistics. The game never does this on SQLite, but an operator might."""
     tx.execute(text("ANALYZE"))
@@ -28,8 +39,6 @@ def reverse_sqlite_indexes(tx: Connection) -> None:
 
 def inflate_postgres_statistics(tx: Connection) -> None:
     """Make PostgreSQL plan for a million players, because it rightly scans small tables. This needs a superuser."""
-    for table in metadata.tables:
-        tx.exec_driver_sql(f"ALTER TABLE {table} SET (autovacuum_enabled = false)")
     statement = text(
         "UPDATE pg_class SET reltuples = reltuples * :players / (SELECT count(*) FROM players) "
         "WHERE relnamespace = 'public'::regnamespace AND reltuples > 0"

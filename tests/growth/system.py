@@ -37,7 +37,7 @@ from codemojex.testing.game import Game
 from codemojex.testing.setup import Servers, Setup, running_game
 from tests.growth import scenario
 from tests.growth.meter import Meter, component
-from tests.growth.planners import Preparation
+from tests.growth.planners import Preparation, disable_autovacuum
 from tests.growth.stage import Stage
 
 # Just after the hour, so that no generated reminder is due, on a day in the middle of a week and a month.
@@ -122,6 +122,7 @@ async def measure(database_url: str, queue_url: str, players: int, prepare: Prep
 
 async def _populate(url: str, players: int, prepare: Preparation | None) -> str:
     async with contextlib.aclosing(open_store(url)) as store:
+        await store.transact(disable_autovacuum)
         await populate(store, Population(players, banned_share=0, now=NOW))
         await store.transact(lambda tx: [access.ban(tx, id, str(id), NOW) for id in _BANNED_IDS])
         if prepare is not None:
