@@ -49,7 +49,9 @@ def test_play_uses_and_reopens_a_database_of_its_own(short_folder, database_url)
         done = run_codemojex("play", home=short_folder, stdin="/new\n", DATABASE_URL=database_url)
         assert done.returncode == 0, done.stderr
 
-    assert runtime.run(lambda: read_database_usage(database_url)) == Usage(players=1)
+    usage = runtime.run(lambda: read_database_usage(database_url))
+    assert usage.written_at is not None
+    assert usage == Usage(players=1, written_at=usage.written_at)
 
 
 async def test_play_uses_separate_queues_if_a_bot_uses_the_default_database(short_folder, old_database):
