@@ -212,8 +212,8 @@ class Delivery:
         if error.code == "TRYAGAIN":
             return ServerError(
                 error.code,
-                f"slot {self._slot} is migrating to another cluster node. Retry later; "
-                "if the reshard was interrupted, run `valkey-cli --cluster fix HOST:PORT`",
+                f"slot {self._slot} is migrating to another cluster node. Retry later. If the reshard was "
+                "interrupted, follow docs/contributing/emq/resharding.md; `--cluster fix` can delete jobs",
             )
         if error.code in ("MOVED", "ASK") and not self._topology.clustered:
             return ServerError(

@@ -136,7 +136,7 @@ async def test_tryagain_error_names_the_slot_and_the_fix(
 ) -> None:
     migration.begin()
     async with emq.connect(f"{cluster.url}?migration_timeout=0.01") as conn:
-        with pytest.raises(emq.ServerRefused, match=rf"slot {migration.slot} .*--cluster fix") as refused:
+        with pytest.raises(emq.ServerRefused, match=rf"slot {migration.slot} .*resharding\.md") as refused:
             await conn.queue(stuck.name).counts()
 
     assert refused.value.code == "TRYAGAIN"
