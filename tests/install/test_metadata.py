@@ -28,6 +28,7 @@ def test_no_requirement_depends_on_our_own_distribution_names():
     assert requirements_on_our_names() == []
 
 
+@pytest.mark.smoke  # any change to a page can fail it
 def test_no_shipped_file_refers_to_our_packages_on_a_public_registry():
     found = [
         f"{file.relative_path}: {reference}"
