@@ -18,6 +18,7 @@ from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.cards import CardView, card_views
 from codemojex.play.views.posts import post_view
 from codemojex.texts import Texts
+from codemojex.texts.cards import MAX_FEED_LINES
 
 log = structlog.get_logger(__name__)
 
@@ -48,6 +49,7 @@ def render(
     """Return the message that updates a player's own card or a daily post. `group_boards` handles a group's board.
 
     It edits the card's message, unless the player typed a guess, or that message is out of view or in another topic.
+    Results that are too old to fit on the card get a message of their own first, and the other notices wait.
 
     Args:
         pending: refreshes of the card and at most 50 results, all with the same number of earlier sends.
@@ -57,6 +59,8 @@ def render(
         return _render_post(tx, card, pending, view, texts, now)
     refreshes = [notice for notice in pending if notice.card_id is not None]
     results = [notice for notice in pending if notice.card_id is None]
+    if (overflow := _render_overflow(results, view, texts, now)) is not None:
+        return overflow
     topic = (results or refreshes)[-1].thread_id  # where the player has guessed or asked for the card
     # A daily's final update comes at midnight, when a new message would only disturb the player.
     is_final = view.kind is not RoomKind.DAILY and any(map(card_queries.is_final, refreshes))
@@ -88,6 +92,30 @@ def render(
         replaces=card.message_id if should_repost else None,
         silent=should_repost and card.message_id is not None,
     )
+
+
+def _render_overflow(
+    results: Sequence[Notice], view: CardView, texts: Texts, now: datetime
+) -> Outgoing | None:
+    """Return a message with the results that newer guesses have already pushed off the card, if there are any."""
+    # A player cannot repeat a guess, so its symbols identify it.
+    lines = {line.symbols: line for line in view.guesses[:-MAX_FEED_LINES]}
+    hidden = [result for result in results if _symbols(result) in lines] if lines else []
+    if not hidden:
+        return None
+    return Outgoing(
+        chat_id=hidden[-1].chat_id,
+        thread_id=hidden[-1].thread_id,
+        ids=tuple(result.id for result in hidden),
+        attempt=hidden[0].sends + 1,
+        claimed_at=now,
+        text=texts.guess_results([lines[_symbols(result)] for result in hidden], view.game),
+        guess_ids=guess_ids_of(hidden),
+    )
+
+
+def _symbols(result: Notice) -> str:
+    return "".join(result.data["symbols"])
 
 
 def _has_ending(view: CardView) -> bool:

@@ -77,7 +77,7 @@ class CardTexts(TextsMixin):
         return CardMessage(text, keys(language, view))
 
     def guess_results(self, guesses: Sequence[FeedLine], game: GameView) -> Html:
-        """Render results as they appear on a group's board, for a reply when the board has scrolled off screen."""
+        """Render results as they appear on a group's board, for a separate message."""
         return rows(*(_line_with_name(self._language, guess, game) for guess in guesses))
 
     def board_moved(self) -> Html:

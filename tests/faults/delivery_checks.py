@@ -168,16 +168,27 @@ async def _rows(
 
 async def wait_until_idle(stage: Stage, within_s: float = 90.0) -> None:
     """Wait until Telegram has no pending update and the outbox has no pending notice."""
-    pending = select(func.count()).where(
-        schema.notices.c.sent_at.is_(None), schema.notices.c.failure.is_(None)
+    notices = schema.notices.c
+    pending = (
+        select(notices.kind, notices.chat_id, notices.sends, notices.created_at, notices.sending_at)
+        .where(notices.sent_at.is_(None), notices.failure.is_(None))
+        .limit(5)
     )
 
-    async def is_idle() -> bool:
-        if (await stage.control("GET", "health"))["pending"]:
-            return False
-        return not (await stage.store.read(lambda tx: rows_of(tx, pending)))[0][0]
+    async def pending_work() -> tuple[int, list[Any]]:
+        updates = (await stage.control("GET", "health"))["pending"]
+        return updates, await stage.store.read(lambda tx: rows_of(tx, pending))
 
-    await until(is_idle, "the system is idle", within_s=within_s)
+    async def is_idle() -> bool:
+        return not any(await pending_work())
+
+    try:
+        await until(is_idle, "the system is idle", within_s=within_s)
+    except AssertionError as error:
+        updates, oldest = await pending_work()
+        raise AssertionError(
+            f"{error}: {updates} updates are pending, and notices such as {oldest}"
+        ) from None
 
 
 async def count_resent(stage: Stage) -> int:

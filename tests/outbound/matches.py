@@ -23,7 +23,7 @@ from tests.play.makers import Table
 from tests.support.statements import rows
 
 EDIT, SEND = "editMessageText", "sendMessage"
-MANY = dataclasses.replace(makers.NO_RATE_LIMIT, group=1_000)
+MANY = dataclasses.replace(makers.NO_RATE_LIMIT, alone=1_000, group=1_000)
 
 
 @dataclass

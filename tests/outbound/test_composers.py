@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Sequence
 from typing import Any
 
 import pytest
@@ -20,8 +21,9 @@ from codemojex.play.people.players import Person
 from codemojex.play.people.preferences import PERSONAL_SETTINGS
 from codemojex.store.engine import open_store
 from codemojex.store.schema import games
+from codemojex.texts.cards import MAX_FEED_LINES
 from tests.outbound.harness import Harness
-from tests.outbound.matches import SEND, Match, solo_match
+from tests.outbound.matches import EDIT, MANY, SEND, Match, solo_match
 from tests.play.makers import FAR as FAR_OFF
 from tests.play.makers import NEAR, SECRET, WRONG, edit_draft, tap_draft
 from tests.support.waiting import until
@@ -393,3 +395,42 @@ async def test_card_that_is_already_below_a_typed_guess_is_not_sent_again(harnes
     [card] = _bot_messages(harness, ada)
     assert first_card.message_id < second_card.message_id == card.message_id
     assert FAR_OFF in card.text
+
+
+def _results_never_shown(match: Match, guesses: Sequence[str]) -> list[str]:
+    shown = "\n".join([*match.requests(SEND), *match.requests(EDIT)])
+    return [symbols for symbols in guesses if symbols not in shown]
+
+
+@pytest.mark.parametrize("is_over", [False, True])
+@pytest.mark.parametrize("backlog", [MAX_FEED_LINES, MAX_FEED_LINES + 1, len(WRONG)])
+async def test_results_that_no_longer_fit_on_the_card_get_a_message(
+    harness: Harness, backlog: int, is_over: bool
+) -> None:
+    ada = await harness.person()
+    match = await solo_match(harness, ada, limits=MANY)
+    await deliver_all(harness, await match.refresh())
+    guesses = WRONG[:backlog]
+    refs = [ref for symbols in guesses for ref in await match.submit(symbols, ada)]
+
+    await deliver_all(harness, *refs, *(await match.end() if is_over else ()))
+
+    assert _results_never_shown(match, guesses) == []
+    assert await match.delivered() == [True] * backlog
+    # Each result is still in the chat, once: the newest on the card, and the others in a message.
+    lines = [line for message in _bot_messages(harness, ada) for line in message.text.splitlines()]
+    assert sorted(line[:6] for line in lines if line[:6] in guesses) == sorted(guesses)
+    [card] = [message for message in _bot_messages(harness, ada) if guesses[-1] in message.text]
+    assert guesses[-MAX_FEED_LINES] in card.text
+
+
+async def test_a_guess_that_is_scored_after_a_cardful_of_later_ones_is_shown(harness: Harness) -> None:
+    ada = await harness.person()
+    match = await solo_match(harness, ada, limits=MANY)
+    delayed, *later = WRONG[: MAX_FEED_LINES + 1]
+    receipt = await match.table.guess(delayed, match.table.people[ada.id])
+    await deliver_all(harness, *[ref for symbols in later for ref in await match.guess(symbols, ada)])
+
+    await deliver_all(harness, *(await match.table.score(receipt)).notices)
+
+    assert _results_never_shown(match, [delayed, *later]) == []
