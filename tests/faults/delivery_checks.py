@@ -28,6 +28,7 @@ class Findings:
         redelivered: the guesses in those messages.
         thrice: the messages that arrived more than twice.
         unconfirmed: the guesses whose result never appeared, because both attempts to send it were lost.
+        refused: the guesses that the rules did not admit, for example because their game had ended.
     """
 
     guesses: int
@@ -37,6 +38,7 @@ class Findings:
     redelivered: set[Sent] = field(default_factory=set)
     thrice: list[str] = field(default_factory=list)
     unconfirmed: list[Sent] = field(default_factory=list)
+    refused: list[Sent] = field(default_factory=list)
 
     @property
     def broken(self) -> list[str]:
@@ -92,6 +94,8 @@ async def findings(stage: Stage, sent: list[Sent], baseline: Mapping[int, int] |
         rows = admitted.get((guess.chat_id, guess.message_id), [])
         if len(rows) > 1:
             found.doubled[guess] = f"is stored {len(rows)} times"
+        elif not rows and guess not in found.lost:
+            found.refused.append(guess)
     unconfirmed = await _unconfirmed(stage)
     for chat_id in sorted({guess.chat_id for guess in sent}):
         if chat_id < 0:
@@ -185,9 +189,9 @@ async def wait_until_idle(stage: Stage, within_s: float = 90.0) -> None:
     try:
         await until(is_idle, "the system is idle", within_s=within_s)
     except AssertionError as error:
-        updates, oldest = await pending_work()
+        updates, examples = await pending_work()
         raise AssertionError(
-            f"{error}: {updates} updates are pending, and notices such as {oldest}"
+            f"{error}: {updates} updates are pending, and notices such as {examples}"
         ) from None
 
 

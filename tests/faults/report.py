@@ -106,6 +106,7 @@ def of_soak(soaks: Sequence[SoakResult], broken: FaultCounts, seconds: float) ->
     )
     summary = (
         f"{total.tried:,} faults in {seconds / 60:.0f} minutes. {total.sentence} "
+        f"The rules refused {sum(len(each.refused) for each in found):,} of the guesses. "
         f"For {sum(len(each.unconfirmed) for each in found)} results, both delivery attempts were lost."
     )
     return "\n\n".join([summary, broken.sentence, _table("fault", rows)])

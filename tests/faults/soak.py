@@ -131,6 +131,7 @@ class Soak:
         if private >= 4:
             await self.players[0].say("/invite")
             await self._join(self.players[1])
+            await self.players[0].say("/new hard")
             self._daily_player = self.players[2]
             await self._daily_player.say("/daily")
 
@@ -153,6 +154,8 @@ class Soak:
             what = rng.random()
             if not alone:
                 await self._record(await player.guess(self._group))
+            elif not await player.has_a_game():
+                await self._start_game(player, end)
             elif what < 0.02:
                 await player.say(rng.choice(("/board", "/hint", "/stats", "/help")))
             elif what < 0.05:
@@ -174,7 +177,7 @@ class Soak:
             await asyncio.sleep((end - time.monotonic()) / (DAILY_GUESSES - made))
 
     async def _crack(self, player: Player) -> None:
-        """Crack the player's private game, and start another.
+        """Crack the player's private game, and ask for another, which is refused if the first has not ended yet.
 
         The secret is sent only once. For a member of a friends' room it goes to the room's game, where two identical
         guesses get identical replies, which would look like a repeated delivery.
@@ -182,6 +185,16 @@ class Soak:
         if await player.has_a_game() and (secret := await player.secret()) not in player.used:
             await self._record(await player.guess_exactly(secret))
         await player.say("/new hard")
+
+    async def _start_game(self, player: Player, end: float) -> None:
+        """Start a game and wait for it.
+
+        Each guess without a game gets a message of its own. The players guess faster than Telegram lets a chat be
+        answered, so those messages would pile up for minutes.
+        """
+        await player.say("/new hard")
+        while time.monotonic() < end and not await player.has_a_game():
+            await asyncio.sleep(0.2)
 
     async def _record(self, guess: Sent) -> None:
         self.sent.append((time.time(), guess))
