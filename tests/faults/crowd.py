@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import itertools
 import random
 from dataclasses import dataclass, field
@@ -12,6 +13,7 @@ from sqlalchemy import select
 
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.store import schema
+from codemojex.store.engine import StoreDown
 from tests.faults.stage import Stage
 from tests.support.waiting import until
 
@@ -69,6 +71,10 @@ class Player:
         """Read the secret of the player's open game from the database."""
         return str((await self._games())[-1].secret)
 
+    async def secrets(self) -> list[str]:
+        """Read the secret of the player's open game, if there is one."""
+        return [str(game.secret) for game in await self._games()]
+
     async def has_a_game(self) -> bool:
         """Return whether the player has an open game."""
         return bool(await self._games())
@@ -81,7 +87,13 @@ class Player:
             .where(rooms.chat_id == self.id, games.state == "open")
             .order_by(games.id)
         )
-        return await self.stage.store.read(lambda tx: rows_of(tx, query))
+
+        async def read() -> list[Any] | None:
+            with contextlib.suppress(StoreDown):  # a fault that ends the database's connections ends ours too
+                return await self.stage.store.read(lambda tx: rows_of(tx, query))
+            return None
+
+        return await until(read, "the database answers", holds=lambda rows: rows is not None)
 
 
 def rows_of(tx: Any, query: Any) -> list[Any]:

@@ -42,7 +42,7 @@ class Tally:
     def sentence(self) -> str:
         return (
             f"Of {self.guesses:,} guesses, {self.lost:,} were lost and {self.doubled:,} counted twice; "
-            f"{self.repeated:,} messages were repeated."
+            f"{self.repeated:,} {'message was' if self.repeated == 1 else 'messages were'} repeated."
         )
 
     def cells(self) -> list[str]:

@@ -182,7 +182,7 @@ class Soak:
         The secret is sent only once. For a member of a friends' room it goes to the room's game, where two identical
         guesses get identical replies, which would look like a repeated delivery.
         """
-        if await player.has_a_game() and (secret := await player.secret()) not in player.used:
+        for secret in set(await player.secrets()) - player.used:
             await self._record(await player.guess_exactly(secret))
         await player.say("/new hard")
 
