@@ -76,6 +76,7 @@ class Soak:
     players: list[Player] = field(default_factory=list)
     _group: int = 0
     _daily_player: Player | None = None
+    _daily_secret: str = ""
 
     async def run(self, seconds: float, private: int = 6, others: int = 3) -> SoakResult:
         """Play under faults, then wait until the system is idle.
@@ -134,6 +135,16 @@ class Soak:
             await self.players[0].say("/new hard")
             self._daily_player = self.players[2]
             await self._daily_player.say("/daily")
+            self._daily_secret = await self._wait_for_daily()
+
+    async def _wait_for_daily(self) -> str:
+        """Return the daily puzzle's secret once the puzzle is stored."""
+        day = schema.rooms.c.day
+        query = select(schema.games.c.secret).join(schema.rooms).where(day.is_not(None)).order_by(day.desc())
+        secret, *_ = await until(
+            lambda: self.stage.store.read(lambda tx: _column(tx, query)), "the daily exists"
+        )
+        return str(secret)
 
     async def _join(self, player: Player) -> None:
         for _ in range(100):
@@ -166,12 +177,7 @@ class Soak:
 
     async def _play_daily(self, player: Player, rng: random.Random, end: float) -> None:
         """Spread a few wrong guesses over the soak. They reorder the secret, because each day has other emojis."""
-        day = schema.rooms.c.day
-        query = select(schema.games.c.secret).join(schema.rooms).where(day.is_not(None)).order_by(day.desc())
-        secret, *_ = await until(
-            lambda: self.stage.store.read(lambda tx: _column(tx, query)), "the daily exists"
-        )
-        _, *wrong_orders = itertools.permutations(split_graphemes(secret))
+        _, *wrong_orders = itertools.permutations(split_graphemes(self._daily_secret))
         for made, order in enumerate(rng.sample(wrong_orders, DAILY_GUESSES)):
             await self._record(await player.guess_exactly("".join(order)))
             await asyncio.sleep((end - time.monotonic()) / (DAILY_GUESSES - made))
