@@ -148,7 +148,8 @@ async def test_script_behind_a_pooler_is_not_ended_although_it_inherits_the_game
     url, pooled, monkeypatch
 ):
     async with aclosing(open_store(pooled(url))) as store:
-        await asyncio.gather(*(store.read(lambda tx: None) for _ in range(8)))
+        # Only one read: for several, the pooler may open a session that the game never uses, and so never names.
+        await store.read(lambda tx: None)
     with psycopg.connect(conninfo(make_url(pooled(url)))) as script:
         script.execute(LOCK_ADA)
         assert script.execute("SHOW application_name").fetchone() == ("codemojex",)
