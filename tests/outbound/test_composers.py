@@ -427,10 +427,10 @@ async def test_results_that_no_longer_fit_on_the_card_get_a_message(
 async def test_a_guess_that_is_scored_after_a_cardful_of_later_ones_is_shown(harness: Harness) -> None:
     ada = await harness.person()
     match = await solo_match(harness, ada, limits=MANY)
-    delayed, *later = WRONG[: MAX_FEED_LINES + 1]
+    delayed, *later, newest = WRONG[: MAX_FEED_LINES + 2]
     receipt = await match.table.guess(delayed, match.table.people[ada.id])
     await deliver_all(harness, *[ref for symbols in later for ref in await match.guess(symbols, ada)])
 
-    await deliver_all(harness, *(await match.table.score(receipt)).notices)
+    await deliver_all(harness, *(await match.table.score(receipt)).notices, *await match.guess(newest, ada))
 
-    assert _results_never_shown(match, [delayed, *later]) == []
+    assert _results_never_shown(match, [delayed, *later, newest]) == []
