@@ -1,12 +1,14 @@
 """Measure game balance: simulate players of different skill on the puzzles of every level.
 
-python -m bench.balance     # takes minutes; writes docs/contributing/balance.md and codemojex/game/difficulty.py
+This takes minutes, and writes docs/contributing/balance.md and codemojex/game/difficulty.py.
 """
 
 from __future__ import annotations
 
+import argparse
 import random
 import subprocess
+import sys
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from itertools import permutations
@@ -281,6 +283,7 @@ def _row(results: PuzzleResults) -> str:
 
 def main() -> None:
     """Simulate every level in every mode, then write balance.md and difficulty.py."""
+    argparse.ArgumentParser("python -m bench.balance", description=__doc__).parse_args()
     results_by_puzzle = {}
     for mode in ANSWER_TYPES:
         for level in Level:
@@ -295,7 +298,7 @@ def main() -> None:
     rows = "\n".join(map(_row, results_by_puzzle.values()))
     module = _ROOT / "codemojex/game/difficulty.py"
     module.write_text(_MODULE_TEMPLATE.format(of=SAMPLE_SIZE, rows=rows), encoding="utf-8")
-    subprocess.run(["ruff", "format", str(module)], check=True)
+    subprocess.run([sys.executable, "-m", "ruff", "format", str(module)], check=True)
 
 
 if __name__ == "__main__":

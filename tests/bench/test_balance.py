@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import runpy
+from dataclasses import replace
 from itertools import pairwise
 
 import pytest
 
+from bench import balance
 from bench.balance import CAREFUL, CARELESS, HELPED_PLAYERS, CodePool, Puzzle, count_wins_by_guess
 from codemojex.game.difficulty import GUESS_DISTRIBUTIONS, SAMPLE_SIZE
 from codemojex.game.keyboards import Level
@@ -48,3 +51,20 @@ def test_stored_difficulty_table_matches_the_simulation():
     simulated = count_wins_by_guess(CAREFUL, CodePool(Puzzle(4, 6)), 400)
 
     assert sum(simulated[:5]) / 400 == pytest.approx(sum(careful[:5]) / SAMPLE_SIZE, abs=0.06)
+
+
+def test_the_command_writes_both_files_without_an_activated_environment(tmp_path, monkeypatch):
+    page, module = tmp_path / "docs/contributing/balance.md", tmp_path / "codemojex/game/difficulty.py"
+    page.parent.mkdir(parents=True)
+    module.parent.mkdir(parents=True)
+    easiest = balance.measure(Puzzle(4, 6), 2, [*balance.PLAYERS, *HELPED_PLAYERS])
+    monkeypatch.setattr(balance, "measure", lambda puzzle, *_: replace(easiest, puzzle=puzzle))
+    monkeypatch.setattr(balance, "_ROOT", tmp_path)
+    monkeypatch.setattr("sys.argv", ["balance"])
+    monkeypatch.setenv("PATH", str(tmp_path))
+
+    balance.main()
+
+    assert all(f"| `{level}` |" in page.read_text("utf-8") for level in Level)
+    assert runpy.run_path(module)["GUESS_DISTRIBUTIONS"].keys() == GUESS_DISTRIBUTIONS.keys()
+    assert "    (4, 6, Mode.PEGS)" in module.read_text("utf-8")  # the formatter indents the rows
