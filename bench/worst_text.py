@@ -1,4 +1,4 @@
-"""Measure the CPU time to handle worst-case player text: ``python -m bench.worst_text``.
+"""Measure the CPU time to handle worst-case player text.
 
 Each row shows the most expensive filler (a pattern repeated up to the size limit) for one parser or one kind of update.
 The time for an update includes its SQLite transaction. The exit code is 1 if a row exceeds the budget.
@@ -6,6 +6,7 @@ The time for an update includes its SQLite transaction. The exit code is 1 if a 
 
 from __future__ import annotations
 
+import argparse
 import asyncio
 import sys
 import tempfile
@@ -107,6 +108,7 @@ async def _measure(database_url: str) -> float:
 
 def main() -> int:
     """Print the table, and return the exit code."""
+    argparse.ArgumentParser("python -m bench.worst_text", description=__doc__).parse_args()
     with tempfile.TemporaryDirectory() as folder:
         database_url = f"sqlite:///{folder}/game.sqlite3"
         revision.upgrade(database_url)

@@ -1,11 +1,12 @@
-"""Print the CPU time of each listener's most expensive request: ``python -m bench.worst_requests``.
+"""Print the CPU time of each listener's most expensive request.
 
 The client and the game run in this process too, and their time is included. The exit code is 1 if a request
-costs more than `TARGET_MS`, or fails with a server error.
+costs more than the target, or fails with a server error.
 """
 
 from __future__ import annotations
 
+import argparse
 import sys
 import tempfile
 import time
@@ -51,6 +52,10 @@ async def measure(servers: Servers, listeners: list[str]) -> bool:
     failures: Counter[str] = Counter()
     setup = Setup(miniapp=True, settings={"log_level": "ERROR"})
     async with running_game(setup, servers) as game, ordinary_requests(game) as requests:
+        known = sorted({request.listener for request in requests})
+        if unknown := [name for name in listeners if name not in known]:
+            print(f"A listener must be one of {known}, not {unknown[0]!r}.", file=sys.stderr)
+            return False
         for request in requests:
             if listeners and request.listener not in listeners:
                 continue
@@ -71,13 +76,16 @@ async def measure(servers: Servers, listeners: list[str]) -> bool:
 
 def main() -> int:
     """Measure the listeners named on the command line, or all of them."""
+    parser = argparse.ArgumentParser("python -m bench.worst_requests", description=__doc__)
+    parser.add_argument("listeners", nargs="*", metavar="LISTENER", help="such as webhook (default: all)")
+    listeners = parser.parse_args().listeners
     with (
         tempfile.TemporaryDirectory() as folder,
         queue_server() as redis_url,
         Databases("sqlite", Path(folder)).fresh() as database_url,
     ):
         servers = Servers(redis_url, "worst", database_url, Path(folder))
-        return 0 if runtime.run(lambda: measure(servers, sys.argv[1:])) else 1
+        return 0 if runtime.run(lambda: measure(servers, listeners)) else 1
 
 
 if __name__ == "__main__":

@@ -18,6 +18,17 @@ PROGRAMS = [
     for path in sorted((ROOT / "bench").rglob("*.py"))
     if "drivers" not in path.parts and ".peers" not in path.parts and path.name != "__init__.py"
 ]
+COMMANDS = [
+    name
+    for name in PROGRAMS
+    if '"__main__"' in (ROOT / f"{name.replace('.', '/')}.py").read_text("utf-8")
+    and name != "bench.midnight.member"  # only its benchmark starts it
+]
+
+
+def run(*arguments: str) -> subprocess.CompletedProcess[str]:
+    command = [sys.executable, "-m", *arguments]
+    return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=60, check=False)
 
 
 @pytest.mark.parametrize("program", PROGRAMS)
@@ -25,10 +36,21 @@ def test_benchmark_program_imports(program: str) -> None:
     importlib.import_module(program)
 
 
-@pytest.mark.parametrize("program", [name for name in PROGRAMS if name.endswith("__main__")])
-def test_benchmark_command_imports_in_a_new_interpreter(program: str) -> None:
-    """An import cycle shows only when a particular module is imported first."""
-    assert subprocess.run([sys.executable, "-c", f"import {program}"], cwd=ROOT, check=False).returncode == 0
+@pytest.mark.parametrize("command", COMMANDS)
+def test_benchmark_command_prints_its_help(command: str) -> None:
+    """This also finds an import cycle, which shows only when a particular module is imported first."""
+    result = run(command, "--help")
+
+    assert result.returncode == 0, result.stderr
+    assert result.stdout.startswith("usage: ")
+
+
+def test_worst_requests_refuses_an_unknown_listener() -> None:
+    result = run("bench.worst_requests", "metrics", "miniapp")
+
+    assert (result.returncode, result.stdout) == (1, "")
+    assert "'Mini App'" in result.stderr
+    assert "not 'miniapp'" in result.stderr
 
 
 def test_profile_attributes_time_by_step_and_by_package() -> None:

@@ -47,8 +47,9 @@ _DAYS = ((6, 5, 7), (4, 6, 6), (7, 5, 6), (5, 5, 8), (6, 7, 4))  # the guesses o
 
 async def take(which: list[str], redis_url: str) -> None:
     """Take these pictures, or all."""
-    if which[:1] == ["phone"] and len(which) != 2:
-        sys.exit("usage: python -m tests.local.web.picture phone FOLDER")
+    is_valid = len(which) == 2 if which[:1] == ["phone"] else set(which) <= {"miniapp", "page", "consoles"}
+    if not is_valid:
+        sys.exit("usage: python -m tests.local.web.picture [miniapp] [page] [consoles] | phone FOLDER")
     executable = find_chromium()
     if executable is None:
         sys.exit("no Chromium: set CHROMIUM, or put chromium or google-chrome on PATH")
