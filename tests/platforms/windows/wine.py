@@ -116,8 +116,10 @@ class Wine:
             stderr=subprocess.STDOUT,
         ) as process:
             assert process.stdout is not None
-            for line in process.stdout:
-                print(line.decode(errors="replace").rstrip(), flush=True)
+            # pytest prints minutes of progress on one line, so the output cannot wait for the end of a line.
+            while output := os.read(process.stdout.fileno(), 4096):
+                sys.stdout.buffer.write(output)
+                sys.stdout.flush()
         if process.returncode:
             raise subprocess.CalledProcessError(process.returncode, " ".join(command))
 
