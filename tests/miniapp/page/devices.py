@@ -1,6 +1,6 @@
 """The phones that the page is tested on.
 
-Each test names one. `make screenshots` sets SCREENSHOTS to a folder: every test then runs on all four, and saves
+Each test names one. `make screenshots` sets SCREENSHOTS to a folder: a test then runs on all that suit it, and saves
 each screen that it checks.
 """
 
@@ -36,6 +36,7 @@ LARGE_LIGHT, LARGE_DARK, SMALL_LIGHT, SMALL_DARK = DEVICES = (
 )
 
 
-def on(device: Device) -> pytest.MarkDecorator:
-    """Run a test on this device, or on all of them when taking screenshots."""
-    return pytest.mark.parametrize("device", DEVICES if SCREENSHOTS else [device], ids=str)
+def on(device: Device, *, any_size: bool = True) -> pytest.MarkDecorator:
+    """Run a test on this device. When taking screenshots, run it on all of them, or on all of this size."""
+    suitable = [each for each in DEVICES if any_size or each.height == device.height]
+    return pytest.mark.parametrize("device", suitable if SCREENSHOTS else [device], ids=str)

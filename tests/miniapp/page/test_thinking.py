@@ -86,7 +86,7 @@ async def test_the_chats_setting_turns_the_check_off_and_the_apps_turns_it_on(ga
     await expect(app.marked_rows).to_contain_text([FAR])
 
 
-@on(SMALL_DARK)
+@on(SMALL_DARK, any_size=False)  # a large phone shows all ten guesses without scrolling
 async def test_in_a_group_the_marked_guess_may_be_another_players_and_is_scrolled_into_view(game, phones):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
@@ -107,7 +107,7 @@ async def test_in_a_group_the_marked_guess_may_be_another_players_and_is_scrolle
     await expect(app.draft_check).to_contain_text("From the marked guess, ")
 
 
-@on(LARGE_LIGHT)
+@on(LARGE_LIGHT, any_size=False)  # a small phone omits the offer, to make room for the guesses
 async def test_the_daily_has_hints_from_the_third_guess_and_the_offer_stays_until_it_is_dismissed(
     game, phones
 ):
