@@ -23,6 +23,10 @@ CROWD_PARTS = ("tappers", "capacity", "chat", "long", "app", "overload")
 
 DEFAULT_PARTS = (*CROWD_PARTS, "typed", "quiet")
 PARTS = (*DEFAULT_PARTS, "quiet-taps", LINK, GREETING)
+
+MAX_APP_PEOPLE = 9_500
+"""The most people in one rush in the app. Each holds a connection, of which a bot accepts 10,000."""
+
 OVERLOAD_FACTOR = 2.5
 SEARCH_BEFORE = {"long": "chat", "overload": "app"}
 """The parts whose rate follows from that of a search."""
@@ -112,7 +116,8 @@ def next_run(plan: Plan, results: Raw, part: str, subject: Subject) -> Rush | St
     runs = runs_of(results, part, subject)
     if part in plan.first_rates:
         first_rate = plan.first_rates[part] if subject.database == SQLITE else plan.first_rates[part] * 2 // 3
-        rate = search.next_rate(runs, first_rate, plan.search_runs, plan.extra_search_runs)
+        max_rate = int(MAX_APP_PEOPLE / plan.rush_s) if part == "app" else None
+        rate = search.next_rate(runs, first_rate, plan.search_runs, plan.extra_search_runs, max_rate)
         seconds, ways = plan.chat_s if part == "chat" else plan.rush_s, (part,) if part in MIX else MIX
         return None if rate is None else Rush(part == "app", rate, seconds, Until.DECIDED, plan.think_s, ways)
     if len(runs) >= (plan.compared_rounds if part in COMPARED_PARTS else plan.rounds):
@@ -124,7 +129,9 @@ def next_run(plan: Plan, results: Raw, part: str, subject: Subject) -> Rush | St
         return None
     if part == "long":
         return Rush(False, held["rate"] / 2, plan.long_s, Until.EMPTY, plan.think_s)
-    return Rush(True, OVERLOAD_FACTOR * held["rate"], held["seconds"], Until.RECOVERED, plan.think_s)
+    overload_rate = OVERLOAD_FACTOR * held["rate"]
+    seconds = min(held["seconds"], MAX_APP_PEOPLE // overload_rate)
+    return Rush(True, overload_rate, seconds, Until.RECOVERED, plan.think_s)
 
 
 def measure(

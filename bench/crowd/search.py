@@ -21,7 +21,9 @@ def bounds(runs: Sequence[Raw]) -> tuple[Raw | None, Raw | None]:
     return (held[-1] if held else None), (failed[0] if failed else None)
 
 
-def next_rate(runs: Sequence[Raw], first_rate: int, max_runs: int, extra_runs: int) -> int | None:
+def next_rate(
+    runs: Sequence[Raw], first_rate: int, max_runs: int, extra_runs: int, max_rate: int | None = None
+) -> int | None:
     """Return the rate to try next, or None to stop. The extra runs are made only while a bound is missing."""
     held, failed = bounds(runs)
     if held and failed:
@@ -38,4 +40,6 @@ def next_rate(runs: Sequence[Raw], first_rate: int, max_runs: int, extra_runs: i
         rate = max(1, int(failed["rate"] * min(0.84, max(0.3, factor))))
     else:
         rate = first_rate
+    if rate and max_rate:
+        rate = min(rate, max_rate)
     return None if any(run["rate"] == rate for run in runs) else rate

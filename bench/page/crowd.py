@@ -30,6 +30,7 @@ _METHOD = f"""
   The rest are in groups of {GROUP_SIZE}: {chat.MIX.count(chat.POST)} press Play on the daily post, and {chat.MIX.count(chat.RACE)} race on the shared board. One in {EXTRAS_EVERY} of those who play in private takes a hint, and one in {EXTRAS_EVERY} of the daily's players sets a reminder.
 - **In the Mini App,** they make {app.GUESSES} guesses in the daily, and one in {app.POST_EVERY} comes from a group's post. Hints and reminders come at the end of a visit, which almost nobody reaches in these short runs.
   They send the requests, timeouts, retries, long polls and fallback reads of that version's page. They connect over loopback, and do not download the page's files.
+  Each holds one of the bot's connections, so a rush has at most about {measuring.MAX_APP_PEOPLE:,} people. On a fast machine, that limits the search's rate, and shortens the overload.
 - **A search's rush ends once its question is answered,** which is before the last people have finished. A longer rush holds a lower rate, because the bot's backlog has more time to grow.
 - **A result's latency** runs from the tap on ✅, or from sending the guess, until the result is shown. A guess without a result counts with the time that it had waited.
 - **Every run is checked.** At its end, the updates that still wait at Telegram are withdrawn. Any other guess in a chat, and any guess that the app accepted, is lost unless it is scored and delivered. The full audit follows.
@@ -162,6 +163,7 @@ _PARTS: Mapping[str, tuple[str, str, Mapping[str, Column]]] = {
         f"After the rush, one newcomer arrives each second. Service is normal from the first of {rush.NORMAL_COUNT} "
         f"in a row who get a board within {rush.NORMAL_S:g} s without a refusal.",
         {
+            "Rush, s": _column("seconds", "g"),
             "Arrived": _column("arrived"),
             "Got a board": _column("boards"),
             f"Within {rush.PROMPT_S:g} s": _column("prompt_boards"),

@@ -6,6 +6,7 @@ import asyncio
 import re
 import sys
 from collections import Counter
+from functools import partial
 
 import pytest
 
@@ -20,13 +21,14 @@ from bench.page import crowd as crowd_page
 from bench.records import ROOT, Raw
 from codemojex.local.miniapp_client import Response
 from codemojex.local.telegram import Person
+from codemojex.net.open_files import FileShares
 
 OLD = "abcd1234"
 
 
-def fake_run(part: str, run: Rush, subject: Subject) -> Raw:
-    """Return the run of a bot that holds 40 arrivals a second, or a quarter of that if it is old and far."""
-    capacity = 10 if subject == Subject(OLD, FAR) else 40
+def fake_run(part: str, run: Rush, subject: Subject, capacity: int = 40) -> Raw:
+    """Return the run of a bot that holds this many arrivals a second, or a quarter of that if it is old and far."""
+    capacity //= 4 if subject == Subject(OLD, FAR) else 1
     result = {"sent": 9, "answered": 9, "lost": 0, "violations": [], "result_ms": {"p50": 500, "p95": 900}}
     if not isinstance(run, Rush):
         return result | {
@@ -73,6 +75,24 @@ def test_the_search_brackets_the_limit(first_rate):
 
     held, failed = (run["rate"] for run in search.bounds(runs))
     assert held <= 40 < failed <= search.PRECISION * held
+
+
+@pytest.mark.parametrize(
+    ("capacity", "is_shortened"),
+    [(40, False), (300, True), (10_000, True)],
+    ids=["slow", "fast", "unbounded"],
+)
+def test_no_rush_in_the_app_has_more_people_than_the_bot_has_connections(monkeypatch, capacity, is_shortened):
+    monkeypatch.setattr(measuring, "measure_once", partial(fake_run, capacity=capacity))
+
+    results = measuring.measure(measuring.Plan(), {}, ("app", "overload"), [CURRENT], [SQLITE])
+
+    searched, [overload] = (results[part][CURRENT][SQLITE] for part in ("app", "overload"))
+    assert max(run["arrived"] for run in (*searched, overload)) < FileShares().miniapp
+    assert len({run["rate"] for run in searched}) == len(searched)
+    assert overload["rate"] == measuring.OVERLOAD_FACTOR * search.bounds(searched)[0]["rate"]
+    assert (overload["seconds"] < measuring.Plan().rush_s) is is_shortened
+    assert f"| SQLite | {overload['seconds']:g} | {overload['arrived']:,.0f} |" in crowd_page.section(results)
 
 
 def test_the_report_has_every_saved_part_and_compares_the_bots(run_command, capsys):
