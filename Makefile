@@ -127,7 +127,7 @@ test-platforms: $(VENV)/tests ## On Linux, run the quick tests under an imitatio
 coverage: $(VENV)/tests previous-release ## Measure the coverage of the quick tests and flows, and write build/coverage/html/index.html.
 	@$(UV) venv --clear --python $(BIN)/python build/$@
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt "pytest-cov>=7,<8" -e .
-	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) --cov --cov-report term:skip-covered --cov-report html $(ARGS)
+	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) --deselect $(PINS_TEST) --cov --cov-report term:skip-covered --cov-report html $(ARGS)
 
 faults: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) ## Run fault injection: kill processes and drop connections at every step.
 	@FAULTS=1 $(BIN)/python -m pytest -n 2 tests/faults $(ARGS)

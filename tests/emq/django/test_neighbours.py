@@ -36,11 +36,12 @@ for number in range({count}):
 @pytest.fixture
 def project(empty_postgres_url, short_folder):
     """Yield a function that starts Python in the project, and a client of its cache."""
+    memcached = require_program("memcached")  # first, because a skip would leave the queue server running
     port, pages = *free_ports(1), short_folder / "pages"
     options = ("--port", str(port), "--bind", "127.0.0.1", "--maxclients", "30", "--appendonly", "no")
     server = ServerProcess(Kind.REDIS7, short_folder / "redis", *options).start()
     as_root = ["-u", "root"] if os.getuid() == 0 else []
-    started = [subprocess.Popen([require_program("memcached"), "-s", pages, *as_root])]
+    started = [subprocess.Popen([memcached, "-s", pages, *as_root])]
     database = conninfo_to_dict(conninfo(make_url(empty_postgres_url)))
     env = os.environ | {
         "DJANGO_SETTINGS_MODULE": "shop.settings",
