@@ -120,7 +120,8 @@ _SEARCH = {
 }
 _SEARCH_TEXT = (
     f"People arrive for {{seconds:g}} s. A rate is held if everyone gets a board within {rush.PROMPT_S:g} s. "
-    "The limit lies between the two rates, and the other columns describe the run that held."
+    "The limit lies between the two rates, and the other columns describe the run that held. "
+    'If the second rate is "none", the search ended before it reached the limit.'
 )
 
 # Each part's title, its introduction, which can quote the values of its first run, and its columns.
