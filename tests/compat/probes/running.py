@@ -14,6 +14,8 @@ from .shapes import shape
 
 # What a complete response contains. /metrics leaves out the database or the queue when it answers slowly.
 MONITORING = {"/live": [], "/ready": [], "/metrics": ["codemojex_games_open", "emq_jobs{"]}
+# The console links to a task only after the worker's next heartbeat has reported its run.
+CONSOLE = {"/tasks": ["/task?"]}
 # The values of these labels are data.
 FREE_LABELS = {"queue", "version"}
 
@@ -68,6 +70,7 @@ async def _console(http, url):
         route = re.sub(r"\d+", "{id}", re.sub(r"^/queue/[^/]+", "/queue/{name}", urlsplit(link).path))
         if route not in seen:
             seen.add(route)
-            page = await _get_until(http, origin + link, ())  # 503 until the console has connected
+            # The console answers 503 until it has connected.
+            page = await _get_until(http, origin + link, CONSOLE.get(route, ()))
             links += re.findall(r'<a [^>]*href="(/[^"]*)"', page)
             yield f"route console GET {route}"
