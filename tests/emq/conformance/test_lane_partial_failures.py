@@ -42,11 +42,11 @@ async def test_missing_acl_permission_loses_no_job_and_no_lane(
                     with contextlib.suppress(emq.ServerRefused):
                         await restricted_walk.step()
 
-        # Every job with a row is in some set, and every servable lane is in the ring.
+        # Every job with a row is in some set, and every lane that could be served now is in the ring.
         books = await QueueSnapshot.read(conn, queue)
         placed = {id for members in books.places.values() for id in members}
         assert set(books.rows) <= placed
-        assert books.servable() - books.resting <= set(books.ring)
+        assert books.lost_lanes() == set()
 
         # The unrestricted user can process all remaining jobs.
         for group in groups(6):

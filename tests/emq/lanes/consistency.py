@@ -166,13 +166,19 @@ class QueueSnapshot:
         waiting = self.waiting() - self.paused
         return {group for group in waiting if in_flight.get(group, 0) < limits.get(group, 10**9)}
 
+    def lost_lanes(self) -> set[str]:
+        """Return the servable groups that are missing from the ring, although nothing holds them back.
+
+        A lane that is resting, or blocked by its scheduled job, may stay in the ring until a claim drops it.
+        """
+        scheduled, ordered = self.places.get("schedule", []), self.hashes.get("gordered", {})
+        blocked = {group for group, id in ordered.items() if id.decode() in scheduled}
+        return self.servable() - self.resting - blocked - set(self.ring)
+
     def _check_ring(self) -> list[str]:
         servable = self.servable()
         found = [] if len(set(self.ring)) == len(self.ring) else [f"the ring has duplicates: {self.ring}"]
-        scheduled, ordered = self.places.get("schedule", []), self.hashes.get("gordered", {})
-        blocked = {group for group, id in ordered.items() if id.decode() in scheduled}
-        # A rate-limited or blocked lane may stay in the ring until a claim drops it.
-        if not servable - self.resting - blocked <= set(self.ring) <= servable:
+        if self.lost_lanes() or not set(self.ring) <= servable:
             found.append(f"the ring holds {set(self.ring)}, but the servable lanes are {servable}")
         if self.groups != self.waiting():
             found.append(f"the group index holds {self.groups}, but the lanes are {self.waiting()}")
