@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import shutil
 import signal
 import sqlite3
 from collections.abc import Awaitable, Callable, Iterator
@@ -72,6 +73,9 @@ async def _queue_damaged(stage: Stage, actor: Actor) -> None:
         file.write_bytes(written[:half] + bytes(64) + written[half + 64 :])
     embedded = await EmbeddedServer.start(server.folder, binary=binary, may_start_empty=True)
     await embedded.stop()
+    # The damaged data was moved to a name with the time in seconds, which the next case may need again.
+    for moved in server.folder.glob("appendonlydir.unreadable-*"):
+        shutil.rmtree(moved)
     await asyncio.to_thread(server.start)
 
 
