@@ -9,6 +9,7 @@ from typing import Any
 
 from sqlalchemy import exists, func, select
 
+from codemojex.play.admission.updates import HELD_MARKER, held_updates
 from codemojex.play.outbox.outbox import ANSWER_LOST, MAX_SENDS
 from codemojex.store import schema
 from tests.faults.crowd import Sent, rows_of
@@ -55,7 +56,7 @@ async def wait_until_delivered(stage: Stage, sent: list[Sent], within_s: float =
 
     async def delivered() -> bool:
         # Poll only cheap queries: reading thousands of guesses ten times a second would disturb the system.
-        if (await stage.control("GET", "health"))["pending"]:
+        if await _count_pending_updates(stage):
             return False
         return not (await stage.store.read(lambda tx: rows_of(tx, pending_count)))[0][0]
 
@@ -171,7 +172,7 @@ async def _rows(
 
 
 async def wait_until_idle(stage: Stage, within_s: float = 90.0) -> None:
-    """Wait until Telegram has no pending update and the outbox has no pending notice."""
+    """Wait until no update and no notice is pending."""
     notices = schema.notices.c
     pending = (
         select(notices.kind, notices.chat_id, notices.sends, notices.created_at, notices.sending_at)
@@ -180,7 +181,7 @@ async def wait_until_idle(stage: Stage, within_s: float = 90.0) -> None:
     )
 
     async def pending_work() -> tuple[int, list[Any]]:
-        updates = (await stage.control("GET", "health"))["pending"]
+        updates = await _count_pending_updates(stage)
         return updates, await stage.store.read(lambda tx: rows_of(tx, pending))
 
     async def is_idle() -> bool:
@@ -195,6 +196,12 @@ async def wait_until_idle(stage: Stage, within_s: float = 90.0) -> None:
         ) from None
 
 
+async def _count_pending_updates(stage: Stage) -> int:
+    """Count the updates at Telegram, and those that the bot has acknowledged but holds for a locked player."""
+    at_telegram = (await stage.control("GET", "health"))["pending"]  # first, because updates leave from there
+    return at_telegram + len(await stage.store.read(held_updates))
+
+
 async def count_resent(stage: Stage) -> int:
     """Count the notices that were sent more than once."""
     query = select(func.count()).where(schema.notices.c.sends > 1)
@@ -202,6 +209,6 @@ async def count_resent(stage: Stage) -> int:
 
 
 async def count_quarantined(stage: Stage) -> int:
-    """Count the quarantined updates."""
-    query = select(func.count()).select_from(schema.poison)
+    """Count the quarantined updates. Their table also stores the held updates."""
+    query = select(func.count()).where(schema.poison.c.error != HELD_MARKER)
     return int((await stage.store.read(lambda tx: rows_of(tx, query)))[0][0])

@@ -13,7 +13,6 @@ import httpx
 import pytest
 from aiohttp import web
 
-from codemojex.play.admission import updates
 from codemojex.store import schema
 from tests.faults import places
 from tests.faults.crowd import KEYS, Player, together
@@ -24,7 +23,6 @@ from tests.faults.matrix import REACHED_WITHIN_S, named
 from tests.faults.stage import Stage
 from tests.support.ports import free_ports
 from tests.support.statements import rows
-from tests.support.waiting import until
 
 pytestmark = [pytest.mark.asyncio(loop_scope="session"), pytest.mark.timeout(300)]
 
@@ -59,12 +57,7 @@ class Tappers:
 
     async def check(self) -> None:
         """Wait until everything is delivered, and check that each tapped guess was stored and scored once."""
-
-        async def nothing_is_held() -> bool:
-            return not await self.stage.store.read(updates.held_updates)
-
         await wait_until_idle(self.stage)
-        await until(nothing_is_held, "the updates of a locked player are processed", within_s=60)
         await wait_until_delivered(self.stage, [])
         await wait_until_idle(self.stage)
         ids = {player.id for player, _ in self.seats}
