@@ -25,6 +25,7 @@ from codemojex.play.admission.guesses import GuessJob
 from emq.errors import MalformedArgument
 from emq.ids import group_number
 from emq.keys import Keyspace, slot
+from emq.queue.repair import restore_lanes
 
 log = structlog.get_logger(__name__)
 
@@ -92,6 +93,18 @@ class GuessLanes:
             for shard, items in items_by_shard.items()
         }
         return [next(verdicts[self.shard_of(job)]) for job in jobs]
+
+    async def restore(self, jobs: Sequence[GuessJob]) -> int:
+        """Return the lanes of these guesses to the ring if they are missing from it, and return their number.
+
+        The ring lists the lanes to serve. If the server loses it, as to eviction, the jobs still exist, so enqueueing
+        them again would only return `duplicate`. Pass the oldest guesses first; see `restore_lanes`.
+
+        Raises:
+            EmqError: the queue is unavailable or refused the call.
+        """
+        groups = list(dict.fromkeys(lane_or_none(_PLAYER_NAMESPACE, job.player_id) for job in jobs))
+        return sum([await restore_lanes(self._conn, Keyspace(queue.name), groups) for queue in self.queues])
 
     async def pause(self, player_id: int) -> bool:
         """Stop scoring a player's guesses until `resume`, and return False if the player was already paused.

@@ -302,9 +302,15 @@ class Sweeper:
         paused_player_ids = await self._lanes.paused() if lost_jobs else []
         lost_jobs = await self._read_stuck(cutoff, paused_player_ids) if paused_player_ids else lost_jobs
         if lost_jobs:
-            # Look for orphaned jobs only in the first batch. That is enough, because an orphan is never scored and so
-            # soon becomes one of the oldest pending guesses.
+            # Look for orphaned jobs and lost lanes only in the first batch. That is enough, because such a guess is
+            # never scored and so soon becomes one of the oldest pending guesses.
             await self._reconciler.remove_orphans(lost_jobs)
+            if restored_count := await self._lanes.restore(lost_jobs):
+                log.warning(
+                    "restored lanes that the queue had stopped serving",
+                    event_key="sweep.lanes_restored",
+                    count=restored_count,
+                )
         while lost_jobs and not self._stop.is_set():
             await self._resend(lost_jobs, now)
             lost_jobs = (

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from ..connection.connector import Connector
@@ -66,3 +67,17 @@ async def repair_lanes(conn: Connector, keys: Keyspace, apply: bool) -> int:
             extra={"event_key": "emq.repair.lanes_skipped"},
         )
         return 0
+
+
+async def restore_lanes(conn: Connector, keys: Keyspace, groups: Sequence[str]) -> int:
+    """Return to the ring those of ``groups`` that are missing from it, and return their number.
+
+    Unlike :func:`repair_lanes`, this makes one script call and scans no keys. In a long ring, the script checks only
+    the first few groups, so pass the most urgent ones first.
+
+    Source: lua/recount.lua
+    """
+    if not groups:
+        return 0
+    restored_count, _ = await conn.run(script("recount"), (keys.active, keys.ring, keys.base), ("", *groups))
+    return int(restored_count)

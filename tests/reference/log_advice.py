@@ -103,6 +103,7 @@ ADVICE = {
     "startup.waiting_for_bot": "Start the bot with the same settings, or set `TELEGRAM_TOKEN` for this worker.",
     "sweep.dead_removed": "Normal after a restore. Otherwise check whether two deployments share a queue.",
     "sweep.dead_requeued": "If it repeats, look for the error with `codemojex queue dead QUEUE`.",
+    "sweep.lanes_restored": "Set the queue server's `maxmemory-policy` to `noeviction`.",
     "sweep.lost_guesses_enqueued": "Check the queue server's persistence and `maxmemory-policy`.",
     "sweep.marked_delivered": _REPAIRED,
     "sweep.messages_dropped": _REPAIRED,

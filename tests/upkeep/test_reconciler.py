@@ -16,6 +16,7 @@ from codemojex.process.connections import run_audit
 from codemojex.store import schema
 from codemojex.upkeep.daily_check.inspection import known_audit
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
+from emq.keys import Keyspace
 from tests.play.makers import ADA, BO, CY, FAR, MISS, NEAR, T0, open_table
 from tests.support.statements import rows
 from tests.support.waiting import until
@@ -81,6 +82,22 @@ async def test_orphaned_job_is_enqueued_again_by_the_next_sweep(harness: Harness
 
     assert sweeper.counts.requeued == 1
     assert await harness.lanes.waiting(ADA.id) == 1
+
+
+@pytest.mark.parametrize("lost_keys", [["ring"], ["ring", "groups"]], ids=" and ".join)
+async def test_sweep_returns_the_lanes_of_overdue_guesses_to_the_ring(
+    harness: Harness, lost_keys: list[str]
+) -> None:
+    await harness.lanes.pause(CY.id)
+    ada, bo, _ = await harness.guess((NEAR, ADA), (FAR, BO), (MISS, CY))
+    base, lanes = Keyspace(harness.queue).base, emq.Lanes(harness.conn, harness.queue)
+    await harness.conn.command("DEL", *(base + key for key in lost_keys))
+    assert await lanes.claim_batch(10) == []
+
+    await asyncio.gather(harness.sweep(), harness.sweep())
+
+    assert await harness.conn.command("LLEN", base + "ring") == 2
+    assert [claim.id for claim in await lanes.claim_batch(10)] == [ada, bo]
 
 
 async def test_a_guess_that_is_scored_during_the_sweep_keeps_its_id_taken(harness: Harness) -> None:
