@@ -41,7 +41,14 @@ async def _dies(stage: Stage, actor: Actor) -> None:
 
 
 async def _other_dies(stage: Stage, actor: Actor) -> None:
-    await stage.replace(stage.worker if actor is stage.bot else stage.bot)
+    other = stage.worker if actor is stage.bot else stage.bot
+    await stage.kill(other)
+    if other is stage.bot and not stage.on_postgres:
+        # A bot writes when it starts, and exits with an error if a frozen worker keeps SQLite's write lock.
+        with busy(stage.database_url) as acquired:
+            if not acquired:
+                wake(actor)
+    await stage.start(other)
 
 
 async def _both_die(stage: Stage, actor: Actor) -> None:
@@ -179,13 +186,13 @@ def _conninfo(url: str) -> str:
 
 
 @contextlib.contextmanager
-def busy(url: str, wait_s: float = 0.3) -> Iterator[None]:
-    """Hold SQLite's write lock from another connection, if it can be acquired."""
+def busy(url: str, wait_s: float = 0.3) -> Iterator[bool]:
+    """Hold SQLite's write lock from another connection, and yield whether it could be acquired."""
     other = sqlite3.connect(make_url(url).database or "", isolation_level=None, timeout=wait_s)
     try:
         with contextlib.suppress(sqlite3.OperationalError):
             other.execute("BEGIN IMMEDIATE")
-        yield
+        yield other.in_transaction
     finally:
         if other.in_transaction:
             other.execute("ROLLBACK")

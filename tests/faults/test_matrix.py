@@ -46,3 +46,12 @@ async def test_guess_is_scored_once_and_delivered_after_a_fault_at_each_step(sha
 
     code, report = await shared_stage.audit()
     assert (code, report["violations"]) == (0, [])
+
+
+@pytest.mark.timeout(240)
+async def test_guess_is_scored_once_if_the_bot_dies_while_the_worker_is_frozen_in_a_transaction(shared_stage):
+    matrix = await seated(shared_stage)
+
+    outcome = await matrix.play(named("scored", "other_dies"))
+
+    assert outcome.found.guesses >= 6
