@@ -23,9 +23,9 @@ DJANGO_PEERS, POSTGRES_PEERS = ["django-tasks-db", "django-tasks-rq"], ["PgQueue
 # The words on emq's page, the section and measures that they rest on, and whose results must be above whose.
 COMPARISONS = [
     ("faster than dramatiq, huey and Celery", "distant", "drain busy", [APP], ["dramatiq", "huey", "Celery"]),
-    ("enqueues | mayu |", "everyday", "enqueue", ["mayu"], [APP]),
+    ("enqueues on loopback | mayu |", "everyday", "enqueue", ["mayu"], [APP]),
     ("memory | mayu, huey |", "everyday", "mib", [APP], ["mayu", "huey"]),
-    ("pickup | mayu, huey |", "everyday", "pickup_ms", [APP], ["mayu", "huey"]),
+    ("pickup on loopback | mayu, huey |", "everyday", "pickup_ms", [APP], ["mayu", "huey"]),
     ("memory | django-tasks-db, django-tasks-rq |", "everyday", "mib", [DJANGO], DJANGO_PEERS),
     ("is faster than django-tasks-db and django-tasks-rq", "everyday", "enqueue drain", DJANGOS, DJANGO_PEERS),
     ("hosted server | dramatiq", "distant", "drain busy", ["dramatiq"], [DJANGO]),
