@@ -21,7 +21,7 @@ from codemojex.store import revision
 from tests.support.requirements import missing
 
 ROOT = Path(__file__).parents[2]
-PREVIOUS_COMMIT, PREVIOUS_VERSION = "1fb591dd", "0.9.0"
+PREVIOUS_COMMIT, PREVIOUS_VERSION = "904c78c1", "0.10.0"
 """The latest release: the only one that the working tree must be able to run beside."""
 
 
@@ -37,6 +37,7 @@ class Release:
 NEW = Release("new", emq.__version__, ROOT.resolve())
 _UNPACKED = NEW.root / "build" / "previous-release"  # each folder in it is named after its commit
 OLD = Release("old", PREVIOUS_VERSION, _UNPACKED / PREVIOUS_COMMIT)
+VERSION_0_9 = Release("0.9.0", "0.9.0", _UNPACKED / "1fb591dd")
 VERSION_0_8 = Release("0.8.0", "0.8.0", _UNPACKED / "74df03b5")
 VERSION_0_7 = Release("0.7.0", "0.7.0", _UNPACKED / "d5ff0415")
 VERSION_0_6 = Release("0.6.0", "0.6.0", _UNPACKED / "fe328bcf")
@@ -44,7 +45,17 @@ VERSION_0_5 = Release("0.5.0", "0.5.0", _UNPACKED / "3a2e30e3")
 VERSION_0_4 = Release("0.4.0", "0.4.0", _UNPACKED / "a21040f7")
 VERSION_0_3 = Release("0.3.0", "0.3.0", _UNPACKED / "e6a05434")
 VERSION_0_2 = Release("0.2.0", "0.2.0", _UNPACKED / "71dd5f3e")
-EARLIER = (OLD, VERSION_0_8, VERSION_0_7, VERSION_0_6, VERSION_0_5, VERSION_0_4, VERSION_0_3, VERSION_0_2)
+EARLIER = (
+    OLD,
+    VERSION_0_9,
+    VERSION_0_8,
+    VERSION_0_7,
+    VERSION_0_6,
+    VERSION_0_5,
+    VERSION_0_4,
+    VERSION_0_3,
+    VERSION_0_2,
+)
 """Each release whose Mini App page a player may still have open."""
 
 BEFORE_MIGRATION = next(

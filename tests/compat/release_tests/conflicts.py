@@ -143,14 +143,7 @@ DJANGO_PROJECT_CONFLICTS = {
 
 # The lines of the previous release's game flows that may fail, as {reason: {file: [line]}}. List a line only
 # if it checks wording, the absence of a new button, an internal name, or a result that the changelog corrects.
-OUTDATED_LINES = {
-    "1fb591d": {
-        "Wording: the rank in a player's only group leaves its name to the next line.": {
-            "test_contest_joining.py": [157],
-            "long/test_contest_five_weeks.py": [115],
-        },
-    }
-}
+OUTDATED_LINES = {"904c78c": {}}
 
 
 def reason_for(release, test):

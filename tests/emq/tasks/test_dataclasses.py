@@ -18,7 +18,7 @@ from pydantic_core import ArgsKwargs
 import emq
 from emq.errors import MalformedArgument
 from tests.support.log_events import records
-from tests.support.releases import OLD, import_emq, require
+from tests.support.releases import VERSION_0_9, import_emq, require
 
 WARNING = "emq.tasks.argument_changed"
 CAMEL = ConfigDict(alias_generator=to_camel)
@@ -240,13 +240,13 @@ def payload_or_none(task, value):
         return None
 
 
-@pytest.mark.slow  # `make test` does not unpack the previous release
+@pytest.mark.slow  # `make test` does not unpack the earlier releases
 @pytest.mark.parametrize(
     "seed", [0, *(pytest.param(seed, marks=pytest.mark.thorough) for seed in range(1, 4))]
 )
 def test_a_random_value_arrives_equal_or_warns_or_is_refused_as_before(seed, caplog):
-    require(OLD)
-    rng, previous, outcomes = random.Random(seed), import_emq(OLD), Counter()
+    require(VERSION_0_9)
+    rng, previous, outcomes = random.Random(seed), import_emq(VERSION_0_9), Counter()
     for _ in range(80 if seed == 0 else 200):
         kind, value, traits = build(rng)
         annotation, value = rng.choice(CONTAINERS)(kind, value)
