@@ -11,6 +11,7 @@ import asyncio
 import contextlib
 import json
 import os
+import re
 import socket
 import ssl
 from collections.abc import Iterator
@@ -41,6 +42,10 @@ MAX_RESPONSE_BYTES = 64 << 20
 """The size limit for a decompressed Bot API response. A hundred maximum-length messages need only a fraction of it."""
 
 _MAX_ERROR_LENGTH = 200
+
+# Telegram reports a flood wait during an upload with status 400, and gives the delay only in the description.
+# The pattern must match the whole description, because other errors quote parts of the request.
+_FLOOD_WAIT = re.compile(r"(?:bad request: )?too many requests: retry after ([0-9]{1,9})", re.IGNORECASE)
 
 
 class NotTelegram(NetworkError):
@@ -245,7 +250,7 @@ class AiohttpRequest(BaseRequest):
         method = url.partition("?")[0].rpartition("/")[2]
         try:
             if not body["ok"]:
-                body["parameters"] = trim_error_parameters(body.get("parameters") or {})
+                body["parameters"] = _error_parameters(body)
             elif method in RESULT_READERS:
                 body["result"] = RESULT_READERS[method](body["result"])
         except UnreadableField as error:
@@ -267,6 +272,14 @@ def _parse_json(payload: bytes) -> Any:
         return fast_json.loads(payload)
     except ValueError:  # retry leniently, because a UTF-8 sequence may be truncated
         return json.loads(payload.decode(errors="replace"))
+
+
+def _error_parameters(body: dict[str, Any]) -> dict[str, Any]:
+    """Return the parameters of an error. Every flood wait gets ``retry_after``, so the library raises `RetryAfter`."""
+    parameters: dict[str, Any] = trim_error_parameters(body.get("parameters") or {})
+    if not parameters.get("retry_after") and (flood_wait := _FLOOD_WAIT.fullmatch(body["description"])):
+        parameters["retry_after"] = max(1, int(flood_wait[1]))  # the library ignores a delay of 0
+    return parameters
 
 
 def _is_bot_api_response(status: int, body: object) -> bool:

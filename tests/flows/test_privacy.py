@@ -52,6 +52,19 @@ async def test_export_sends_a_file_with_the_players_data_but_no_open_secret(game
     assert ada.chat.played.nonce not in text
 
 
+async def test_an_export_is_sent_again_after_a_flood_wait_with_status_400(game):
+    ada = await game.person("Ada")
+    await ada.says("/new")
+    game.telegram.fail_next(
+        "sendDocument", status=400, description="Bad Request: too Many Requests: retry after 1"
+    )
+
+    await ada.says("/privacy export")
+
+    assert [each.status for each in game.telegram.requests if each.method == "sendDocument"] == [400, 200]
+    assert json.loads(game.document(ada.chat.messages[-1]))
+
+
 async def test_forget_asks_for_confirmation(game):
     ada = await game.person("Ada")
     await ada.says("/new")

@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator
 import pytest
 import structlog
 from telegram import Bot
-from telegram.error import BadRequest, InvalidToken, NetworkError, TimedOut
+from telegram.error import BadRequest, InvalidToken, NetworkError, RetryAfter, TimedOut
 
 from codemojex.local.telegram import Fault, FaultKind, LocalTelegram
 from codemojex.net import bot_api
@@ -60,6 +60,42 @@ async def test_api_errors_raise_the_librarys_exceptions(telegram):
     with pytest.raises(InvalidToken):
         async with bot_at(telegram.url, "7000000002:anotherTokenOfNoBotInTheWorld0000"):
             pass
+
+
+@pytest.mark.parametrize(
+    ("description", "seconds"),
+    [
+        ("Bad Request: too Many Requests: retry after 15", 15),
+        ("Too Many Requests: retry after 8", 8),
+        ("Too Many Requests: retry after 0", 1),
+    ],
+)
+async def test_a_flood_wait_with_status_400_is_a_flood_wait(telegram, description, seconds):
+    ada = telegram.person("Ada", known=True)
+    async with bot_at(telegram.url) as bot:
+        telegram.fail_next(status=400, description=description, times=2)
+
+        with pytest.raises(RetryAfter) as upload:
+            await bot.send_photo(ada.id, b"picture")
+        with pytest.raises(RetryAfter) as plain_request:
+            await bot.request.post(f"{bot.base_url}/deleteMessage")
+
+    assert bot_api.wait_s(upload.value) == bot_api.wait_s(plain_request.value) == seconds
+
+
+@pytest.mark.parametrize(
+    "description",
+    [
+        "Bad Request: invalid URL: too many requests: retry after 900",
+        "Bad Request: too many requests: retry after 900 is not a valid URL",
+    ],
+)
+async def test_an_error_that_only_quotes_a_flood_wait_is_a_bad_request(telegram, description):
+    async with bot_at(telegram.url) as bot:
+        telegram.fail_next(status=400, description=description)
+
+        with pytest.raises(BadRequest):
+            await bot.send_message(1, "hello")
 
 
 @pytest.mark.parametrize("status", [401, 404])
