@@ -11,11 +11,18 @@ import hashlib
 import re
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import TYPE_CHECKING
+
+from .support.forks import after_fork
+
+if TYPE_CHECKING:
+    from importlib.resources.abc import Traversable
 
 NATIVE_COMMANDS = {"extend_lock": "EMQ.EXTEND", "extend_locks": "EMQ.EXTENDS"}
 """Maps scripts to their equivalents in native/emq.c, which have the same keys, arguments and replies."""
 
 _READING_SCRIPTS = ("backlog", "counts", "labels", "preview", "state")
+_SCRIPT_FILE = re.compile(r"([a-z_]+)\.lua")  # not what an editor or an archiver leaves beside a script
 _INCLUDE_LINE = re.compile(r"^( *)-- include: ([a-z_]+)$", re.MULTILINE)
 
 
@@ -39,11 +46,20 @@ class Script:
 
 
 @functools.cache
-def folder() -> Path:
-    """Return the folder of the Lua files: inside an installed package, or at the top of a checkout."""
-    package_dir = Path(__file__).resolve().parent
-    packaged_dir = package_dir / "lua"
-    return packaged_dir if packaged_dir.is_dir() else package_dir.parent / "lua"
+def folder() -> Traversable:
+    """Return the folder of the Lua files: in the package, which may be zipped, or at the top of a checkout."""
+    from importlib.resources import files  # deferred: it takes longer to import than a script takes to read
+
+    package = files(__package__)
+    if isinstance(package, Path):
+        # A deploy may point a link at the next release, whose scripts must not be mixed with this one's.
+        package = package.resolve()
+        if not (package / "lua").is_dir():
+            return package.parent / "lua"
+    else:
+        # A zip file stays open, and a forked child must not share its read position.
+        after_fork(folder.cache_clear)
+    return package / "lua"
 
 
 @functools.cache
@@ -52,12 +68,27 @@ def script(name: str) -> Script:
     return Script.of(name, _expand_includes(folder() / f"{name}.lua", set()) + "\n")
 
 
+def read_all() -> None:
+    """Read every script now. A process that runs for long calls this when it starts.
+
+    Later it may be unable to read them, because a deploy has deleted its installation, or because a task has used up
+    its file descriptors.
+    """
+    for name in _script_names():
+        script(name)
+
+
+@functools.cache
+def _script_names() -> list[str]:
+    return [match[1] for file in folder().iterdir() if (match := _SCRIPT_FILE.fullmatch(file.name))]
+
+
 def only_reads(candidate: Script) -> bool:
     """Return whether a script is known to change nothing. An application's own script may have any name."""
     return candidate.name in _READING_SCRIPTS and candidate is script(candidate.name)
 
 
-def _expand_includes(path: Path, included: set[str]) -> str:
+def _expand_includes(path: Traversable, included: set[str]) -> str:
     def expand(line: re.Match[str]) -> str:
         indent, name = line.groups()
         if name in included:

@@ -14,7 +14,7 @@ import time
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import replace
 from http import HTTPStatus
-from pathlib import Path
+from importlib.resources import files
 from urllib.parse import parse_qsl, unquote, urlencode, urlsplit
 
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
@@ -22,6 +22,7 @@ from ..errors import EmqError, MalformedArgument, reason_of
 from ..http import server
 from ..http.budget import HEADER_BYTES, PLAIN_TEXT_HEADERS, Budget, Refusal
 from ..http.server import Exchange
+from ..scripts import read_all
 from ..support.background import cancel_and_wait
 from . import fleet_sections
 from .forms import parse_form
@@ -86,6 +87,7 @@ async def serving(
     if not token and not is_loopback(host):
         token = generated_token = secrets.token_urlsafe(24)
     budget = Budget(MAX_CONNECTIONS, BODY_BYTES)
+    read_all()
     handle = _Console(site, token).handle
     async with server.serving(handle, host, port, budget, _SECURITY_HEADERS) as bound_port:
         sampling_task = asyncio.create_task(site.known.run())
@@ -97,12 +99,17 @@ async def serving(
             await cancel_and_wait(sampling_task)
 
 
+def _read_static_files() -> dict[str, bytes]:
+    return {path: (files(__package__) / path[1:]).read_bytes() for path in _STATIC_FILES}
+
+
 class _Console:
     """Authenticates requests, and answers them with the site's pages."""
 
     def __init__(self, site: Site, token: str) -> None:
         self._site = site
         self._token = token
+        self._static_files = _read_static_files()
         # The cookie holds an HMAC, so it does not reveal the token.
         self._cookie_value = hmac.new(token.encode(), b"emq console", hashlib.sha256).hexdigest()
 
@@ -120,8 +127,7 @@ class _Console:
         self._validate_request(exchange)
         url, headers = exchange.url, exchange.headers
         if url.path in _STATIC_FILES:
-            file = Path(__file__).with_name(url.path[1:])
-            await exchange.send(200, file.read_bytes(), {"Content-Type": _STATIC_FILES[url.path]})
+            await exchange.send(200, self._static_files[url.path], {"Content-Type": _STATIC_FILES[url.path]})
             return
         if url.path == "/metrics" and "metrics" not in self._site:
             await self._send_metrics(exchange)

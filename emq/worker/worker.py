@@ -22,6 +22,7 @@ from ..queue.events import EventPublisher
 from ..queue.jobs import Queue
 from ..queue.validation import non_negative_ms
 from ..results import Claim
+from ..scripts import read_all
 from ..support.background import start_task
 from ..support.loggers import enable_loggers
 from . import handlers
@@ -264,6 +265,7 @@ class Worker:
             raise EmqError("a worker can run only once: create a new one")
         self._has_started = True
         try:
+            read_all()
             lifespan = self._options.lifespan or self._workload.lifespan or contextlib.nullcontext
             async with lifespan() as self._records.state:
                 flask_contexts.note_inherited()
