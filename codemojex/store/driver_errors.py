@@ -5,13 +5,16 @@ from __future__ import annotations
 import errno
 import re
 import sqlite3
+from collections.abc import Sequence
 from enum import Enum, auto
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from sqlalchemy import URL
 from sqlalchemy.exc import DBAPIError
 
 from codemojex.store.urls import display_url
+
+E = TypeVar("E", bound=Exception)
 
 
 class Fault(Enum):
@@ -88,6 +91,10 @@ _POSTGRES_OUTAGES = {
 }
 _POSTGRES_SERVER_ERROR = _Outage("reported a server error", "Check its log")
 _POSTGRES_UNAVAILABLE = _Outage("is not responding", "Start it, or check DATABASE_URL")
+_NO_PRIMARY = _Outage(
+    "has no primary that responds",
+    "Unless a switchover is in progress, start the primary or promote a standby",
+)
 
 # A failed connection has no SQLSTATE, only the server's message, which is in English
 # unless its lc_messages says otherwise.
@@ -179,6 +186,18 @@ def is_read_only(error: DBAPIError) -> bool:
     return getattr(error.orig, "sqlstate", None) == "25006"
 
 
+def primary_error_of(error: BaseException | None) -> BaseException | None:
+    """If a standby refused a write because none of the URL's other hosts could be used, return the primary's error."""
+    if isinstance(error, DBAPIError) and error.orig and is_read_only(error):
+        return error.orig.__cause__
+    return None
+
+
+def most_specific(errors: Sequence[E]) -> E:
+    """Of several hosts' connection errors, return the one that says the most: a running server's, if there is one."""
+    return min(errors, key=lambda error: _infer_sqlstate(str(error)) in ("", "57"))
+
+
 def is_out_of_file_descriptors(error: BaseException) -> bool:
     """Return whether the process or the system had no file descriptor left. The same call may succeed later."""
     return isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE)
@@ -192,6 +211,9 @@ def driver_message(error: DBAPIError) -> str:
 
 def describe_outage(error: DBAPIError | OSError, url: URL) -> str:
     """Describe the problem with the database at ``url``, the fix, and the driver's message."""
+    unavailable = _POSTGRES_UNAVAILABLE
+    if primary_error := primary_error_of(error):
+        error, unavailable = DBAPIError(None, None, primary_error), _NO_PRIMARY
     reason = driver_message(error) if isinstance(error, DBAPIError) else str(error)
     if is_out_of_file_descriptors(error):
         outage = _OUT_OF_DESCRIPTORS
@@ -199,7 +221,7 @@ def describe_outage(error: DBAPIError | OSError, url: URL) -> str:
         outage = _SQLITE_OUTAGES.get(_primary_code(getattr(error, "orig", None)), _SQLITE_UNAVAILABLE)
     else:
         state = getattr(getattr(error, "orig", None), "sqlstate", None) or _infer_sqlstate(reason)
-        fallback = _POSTGRES_SERVER_ERROR if state else _POSTGRES_UNAVAILABLE
+        fallback = _POSTGRES_SERVER_ERROR if state else unavailable
         outage = _POSTGRES_OUTAGES.get(state) or _POSTGRES_OUTAGES.get(state[:2]) or fallback
         if state == "42501" and (getattr(error, "statement", None) or "").lstrip().startswith("CREATE TABLE"):
             outage = _CANNOT_CREATE_TABLES

@@ -247,11 +247,12 @@ class Store:
     async def _run_with_retries(self, fn: Work[T], attempts: int, mode: _Mode) -> T:
         retry, lock_timeouts = Retry(_MIN_BACKOFF_S, _MAX_BACKOFF_S), 0
         lock = self._write_lock if mode.writes else None
+        timeout_s = postgres.LONG_RESPONSE_TIMEOUT_S if mode.long else None
         for attempts_left in reversed(range(attempts)):
             requested_at = time.monotonic()
             try:
                 async with lock or nullcontext():
-                    with nullcontext() if self._is_sqlite else postgres.response_timeout(long=mode.long):
+                    with nullcontext() if self._is_sqlite else postgres.response_timeout(timeout_s):
                         return await greenlet_spawn(self._attempt, fn, mode, requested_at)
             except StoreDown:
                 self.counts.down += 1
@@ -386,9 +387,9 @@ def _build_engine(url: URL, connections: int) -> tuple[Engine, Callable[[], None
     # These imports are slow, and a SQLite deployment needs neither.
     from sqlalchemy.ext.asyncio import create_async_engine
 
-    from codemojex.store.postgres_connection import Connector
+    from codemojex.store.postgres_hosts import Connector
 
-    connector = Connector()
-    engine = create_async_engine(url, async_creator=lambda: connector.connect(engine), **options).sync_engine
+    connector = Connector(url)
+    engine = create_async_engine(url, async_creator=connector.connect, **options).sync_engine
     event.listen(engine, "connect", postgres.prepare)
     return postgres.require_unicode(engine), connector.discard_connections

@@ -54,9 +54,9 @@ def response_timeout_s() -> float:
 
 
 @contextlib.contextmanager
-def response_timeout(*, long: bool) -> Iterator[None]:
-    """Select the normal or the long response timeout for the statements inside the block."""
-    token = _timeout_s.set(LONG_RESPONSE_TIMEOUT_S if long else None)
+def response_timeout(timeout_s: float | None) -> Iterator[None]:
+    """Set the response timeout for the statements inside the block. None selects `RESPONSE_TIMEOUT_S`."""
+    token = _timeout_s.set(timeout_s)
     try:
         yield
     finally:

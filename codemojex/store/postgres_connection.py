@@ -6,81 +6,50 @@ TCP keepalives detect a dead connection, but not a server, pooler or proxy that 
 from __future__ import annotations
 
 import asyncio
-import math
 import os
 import socket
 import time
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import Any, Self, TypeVar, cast
-from weakref import WeakSet
 
 import psycopg
 from psycopg.pq import TransactionStatus
-from sqlalchemy import Engine
 
 from codemojex.store import postgres
 from codemojex.store.pipelining import Statement, defer
-from codemojex.store.postgres_hosts import WRITABLE, split_hosts
 
 T = TypeVar("T")
 
 _CANCEL_TIMEOUT_S = 2.0
 
 
-class Connector:
-    """Opens an engine's connections, and discards them when their server is no longer the primary."""
+class DeadlineConnection(psycopg.AsyncConnection[Any]):
+    """A connection with deadlines, which is also a `pipelining.PipeliningConnection`.
 
-    def __init__(self) -> None:
-        self._connections: WeakSet[_Connection] = WeakSet()
-        self._failed_at: dict[int, float] = {}  # by the host's position in the URL
-
-    async def connect(self, engine: Engine) -> psycopg.AsyncConnection[Any]:
-        """Open a connection. Of several hosts, prefer a writable one, and try last the one that failed last.
-
-        The driver starts no transactions of its own; `postgres.begin` does.
-        """
-        _, url_options = engine.dialect.create_connect_args(engine.url)
-        options = {**postgres.CONNECT_OPTIONS, **url_options}
-        hosts = split_hosts(options)
-        for position in sorted(range(len(hosts)), key=lambda each: self._failed_at.get(each, -math.inf)):
-            try:
-                return await self._open(hosts[position] | WRITABLE, position)
-            except psycopg.OperationalError:
-                self._failed_at[position] = time.monotonic()
-        return await self._open(options, None)
-
-    def discard_connections(self) -> None:
-        """Break the connections that are not in a transaction. `Store` replaces each when its BEGIN fails.
-
-        The newest ones are kept, so that a server that stays read-only is not flooded with logins.
-        """
-        opened_before = time.monotonic() - postgres.MIN_CONNECTION_AGE_S
-        for connection in self._connections:
-            if not connection.is_in_transaction and connection.opened_at <= opened_before:
-                _shut_down(connection)
-
-    async def _open(self, options: dict[str, Any], position: int | None) -> _Connection:
-        connection = await _Connection.connect(**options, autocommit=True, cursor_factory=_Cursor)
-        connection.opened_at, connection.on_timeout = time.monotonic(), partial(self._timed_out, position)
-        self._connections.add(connection)
-        return connection
-
-    def _timed_out(self, position: int | None) -> None:
-        # If the server has gone silent, each of its other connections would cost a transaction another whole timeout.
-        self.discard_connections()
-        if position is not None:
-            self._failed_at[position] = time.monotonic()
-
-
-class _Connection(psycopg.AsyncConnection[Any]):
-    """A connection with deadlines, which is also a `pipelining.PipeliningConnection`."""
+    Attributes:
+        primary_error: why the primary could not be used, if this connection leads to a standby instead. It becomes the
+            cause of any refused write.
+    """
 
     defers_statements = False
     is_in_transaction = False  # as of the last answer; libpq does not say while a request is pending
     opened_at: float
-    on_timeout: Callable[[], None]
+    on_timeout: Callable[[], None] | None = None
+    primary_error: psycopg.Error | None = None
+
+    @classmethod
+    async def open(cls, options: Mapping[str, Any]) -> Self:
+        """Connect in autocommit mode, with libpq's ``options``."""
+        connection = await cls.connect(**options, autocommit=True, cursor_factory=_Cursor)
+        connection.opened_at = time.monotonic()
+        return connection
+
+    def shut_down(self) -> None:
+        """Make the pending request fail at once, or else the next one. Closing the socket would not wake its reader."""
+        with suppress(psycopg.Error, OSError), socket.socket(fileno=os.dup(self.fileno())) as socket_copy:
+            socket_copy.shutdown(socket.SHUT_RDWR)
 
     async def send_together(self, statements: Sequence[Statement]) -> None:
         is_alone = len(statements) == 1  # a pipeline would only add work
@@ -100,17 +69,17 @@ class _Connection(psycopg.AsyncConnection[Any]):
 
 class _Cursor(psycopg.AsyncCursor[Any]):
     async def execute(self, *args: Any, **kwargs: Any) -> Self:
-        connection = cast(_Connection, self.connection)
+        connection = cast(DeadlineConnection, self.connection)
         if connection.defers_statements:
             await defer([partial(super().execute, *args, **kwargs)])
             return self
         return await _with_deadline(connection, super().execute(*args, **kwargs))
 
     async def executemany(self, *args: Any, **kwargs: Any) -> None:
-        await _with_deadline(cast(_Connection, self.connection), super().executemany(*args, **kwargs))
+        await _with_deadline(cast(DeadlineConnection, self.connection), super().executemany(*args, **kwargs))
 
 
-async def _with_deadline(connection: _Connection, request: Awaitable[T]) -> T:
+async def _with_deadline(connection: DeadlineConnection, request: Awaitable[T]) -> T:
     """Await ``request``, and close the connection if the answer is late.
 
     `asyncio.timeout` cannot be used, because psycopg reacts to cancellation by waiting for the server again.
@@ -126,7 +95,9 @@ async def _with_deadline(connection: _Connection, request: Awaitable[T]) -> T:
         result = await request
         if not abort_tasks:
             return result
-    except psycopg.Error:
+    except psycopg.Error as error:
+        if isinstance(error, psycopg.errors.ReadOnlySqlTransaction):
+            error.__cause__ = connection.primary_error
         if not abort_tasks:
             raise
     finally:
@@ -137,16 +108,11 @@ async def _with_deadline(connection: _Connection, request: Awaitable[T]) -> T:
     raise psycopg.OperationalError(f"no answer within {timeout_s:g} s")
 
 
-async def _abort(connection: _Connection) -> None:
+async def _abort(connection: DeadlineConnection) -> None:
     """Cancel the statement so that it releases its locks, then wake its caller."""
-    connection.on_timeout()
+    if connection.on_timeout:
+        connection.on_timeout()
     if connection.is_in_transaction:
         with suppress(psycopg.Error):
             await connection.cancel_safe(timeout=_CANCEL_TIMEOUT_S)
-    _shut_down(connection)
-
-
-def _shut_down(connection: _Connection) -> None:
-    """Make the pending request fail at once, or else the next one. Closing the socket would not wake its reader."""
-    with suppress(psycopg.Error, OSError), socket.socket(fileno=os.dup(connection.fileno())) as socket_copy:
-        socket_copy.shutdown(socket.SHUT_RDWR)
+    connection.shut_down()

@@ -490,11 +490,10 @@ def _lock_migrations(connection: Connection) -> None:
 
 def _build_engine(url: URL) -> Engine:
     if url.get_backend_name() != "sqlite":
-        from codemojex.store.postgres_hosts import prefer_writable
+        from codemojex.store.postgres_hosts import create_blocking_engine
 
         # Disable prepared statements, because behind a pooler another client may have prepared one with the same name.
-        engine = create_engine(prefer_writable(url), connect_args={"prepare_threshold": None})
-        return postgres.require_unicode(engine)
+        return create_blocking_engine(url, connect_args={"prepare_threshold": None})
     engine = create_engine(url)
     if engine.dialect.name == "sqlite":
         event.listen(engine, "connect", _prepare)

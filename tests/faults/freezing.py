@@ -24,7 +24,7 @@ from codemojex.store import postgres_connection
 def install(place: str, number: int) -> None:
     """Wrap the functions that send requests."""
     numbers, in_batch, handled = itertools.count(1), ContextVar("in_batch", default=False), []
-    connection_type = postgres_connection._Connection
+    connection_type = postgres_connection.DeadlineConnection
     commit, send, send_pipeline = (
         Intake._commit,
         postgres_connection._with_deadline,

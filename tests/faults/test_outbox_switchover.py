@@ -25,7 +25,8 @@ SHOPS = {
 
 
 @pytest.mark.parametrize("fate", Fate)
-@pytest.mark.parametrize("route", Route)
+# The application's driver chooses the host, and cannot tell which of two poolers leads to the primary.
+@pytest.mark.parametrize("route", [route for route in Route if route is not Route.TWO_POOLERS])
 @pytest.mark.parametrize("shop", SHOPS)
 async def test_relay_resumes_and_every_committed_job_runs(short_folder, valkey_url, queue, shop, route, fate):
     (module, worker_settings), programs = SHOPS[shop], []

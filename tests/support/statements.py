@@ -11,7 +11,7 @@ from sqlalchemy import Table as SqlTable
 from sqlalchemy import event, select
 
 from codemojex.store.engine import Store
-from codemojex.store.postgres_connection import _Connection
+from codemojex.store.postgres_connection import DeadlineConnection
 from codemojex.store.schema import metadata
 
 
@@ -34,7 +34,7 @@ def sent_by(store: Store) -> Iterator[list[tuple[str, Any]]]:
 @contextmanager
 def round_trips(store: Store) -> Iterator[list[int]]:
     """Yield a list that collects the number of statements in each request to PostgreSQL, apart from COMMIT."""
-    send_together, sizes = _Connection.send_together, []
+    send_together, sizes = DeadlineConnection.send_together, []
 
     def record_single(
         connection: Any, _cursor: object, _sql: str, _values: Any, _context: object, many: bool
@@ -42,13 +42,13 @@ def round_trips(store: Store) -> Iterator[list[int]]:
         if many or not connection.connection.driver_connection.defers_statements:
             sizes.append(1)
 
-    async def record_pipeline(connection: _Connection, statements: Any) -> None:
+    async def record_pipeline(connection: DeadlineConnection, statements: Any) -> None:
         sizes.append(len(statements))
         await send_together(connection, statements)
 
     event.listen(store._engine, "before_cursor_execute", record_single)
     try:
-        with patch.object(_Connection, "send_together", record_pipeline):
+        with patch.object(DeadlineConnection, "send_together", record_pipeline):
             yield sizes
     finally:
         event.remove(store._engine, "before_cursor_execute", record_single)

@@ -34,6 +34,7 @@ class Route(StrEnum):
     ADDRESS = "moving address"
     TWO_HOSTS = "two hosts"
     POOLER = "PgBouncer"
+    TWO_POOLERS = "two hosts, each behind its own PgBouncer"
 
 
 class Fate(StrEnum):
@@ -88,13 +89,25 @@ async def replicated(route: Route, folder: Path) -> AsyncIterator[Pair]:
             front = await stack.enter_async_context(FaultProxy(str(old.url), resp=False))
             url = front.url
         elif route is Route.POOLER:
-            if PGBOUNCER is None:
-                missing("PgBouncer")
-            front = stack.enter_context(pooler(str(old.url), folder, POOLER_SETTINGS))
+            front = stack.enter_context(_pooler_for(old, folder))
             url = front(str(old.url))
+        elif route is Route.TWO_POOLERS:
+            folder.chmod(0o755)  # PgBouncer may run as another user
+            for name, server in (("old", old), ("new", new)):
+                (folder / name).mkdir()
+                pooled_url = stack.enter_context(_pooler_for(server, folder / name))(str(server.url))
+                # A pooler keeps repeating what its server reported at the first login, even after a switchover.
+                psycopg.connect(pooled_url.replace("+psycopg", "")).close()
+            url = f"postgresql://postgres@/postgres?host={folder}/old,{folder}/new&port=6432,6432"
         else:
             url = f"postgresql://postgres@/postgres?host={old.url.host}:{old.url.port}&host={new.url.host}:{new.url.port}"
         yield Pair(old, new, url, front)
+
+
+def _pooler_for(server: OwnServer, folder: Path) -> contextlib.AbstractContextManager[Pooler]:
+    if PGBOUNCER is None:
+        missing("PgBouncer")
+    return pooler(str(server.url), folder, POOLER_SETTINGS)
 
 
 def query(server: OwnServer, statement: str) -> list[tuple[Any, ...]]:
