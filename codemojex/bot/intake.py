@@ -45,7 +45,7 @@ from codemojex.play.context import Session
 from codemojex.play.people import preferences
 from codemojex.play.people.access import Gate
 from codemojex.store.clock import confirm_time
-from codemojex.store.deployment import record_write_check
+from codemojex.store.deployment import record_write_check, wait_for_standby
 from codemojex.store.driver_errors import describe_outage
 from codemojex.store.engine import is_disconnect, is_locked
 from codemojex.store.errors import StoreError, StoreLocked, UncertainCommit
@@ -284,6 +284,8 @@ class Intake:
 
     def _hold(self, tx: Connection, batch: Sequence[RawUpdate]) -> None:
         seen_updates = updates.find_processed(tx, [deduplication_key(raw) for raw in batch])
+        if all(seen_updates.has(deduplication_key(raw)) for raw in batch):
+            wait_for_standby(tx)  # it may not have the first commit of these duplicates yet
         for raw in batch:
             if not seen_updates.has(key := deduplication_key(raw)):
                 seen_updates.add(key)

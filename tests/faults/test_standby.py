@@ -15,10 +15,8 @@ from codemojex.store import backups, deployment, postgres, revision
 from codemojex.store.engine import StoreDown, open_store
 from tests.store.backups.support import add_player
 from tests.support.intake import ADA, BOT_ID, NEAR, IntakeHarness
-from tests.support.switchover import Fate, Route, query, replicated
+from tests.support.switchover import WAITING_FOR_STANDBY, Fate, Route, query, replicated
 from tests.support.waiting import running, until
-
-WAITING_FOR_STANDBY = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
 
 
 @pytest.fixture
@@ -69,13 +67,17 @@ async def test_silent_host_is_tried_last(pair, monkeypatch):
     assert port == pair.new.url.port
 
 
-async def test_update_is_not_acknowledged_as_a_duplicate_before_the_standby_has_it(pair):
+@pytest.mark.parametrize("in_maintenance", [False, True])
+async def test_update_is_not_acknowledged_as_a_duplicate_before_the_standby_has_it(pair, in_maintenance):
     """A commit that stops waiting for the standby, as ours do at their deadline, is visible on the primary."""
     revision.upgrade(pair.url)
     async with aclosing(open_store(pair.url)) as store:
         await store.transact(lambda tx: deployment.claim_owner(tx, BOT_ID))
         harness = IntakeHarness(store)
         await harness.private(ADA, "/new")
+        if in_maintenance:
+            await store.transact(lambda tx: deployment.set_maintenance(tx, harness.now))
+            harness.restart()
         guess = harness.message(ADA, NEAR)
         pair.new.freeze()
         first_try = asyncio.create_task(harness.take(guess))
@@ -90,6 +92,9 @@ async def test_update_is_not_acknowledged_as_a_duplicate_before_the_standby_has_
         assert not second_try.done()
         pair.new.thaw()
         await second_try
+        await store.transact(lambda tx: deployment.set_maintenance(tx, None))
+        harness.restart()
+        await harness.private(ADA, "/help")  # the held updates are processed first
         assert await harness.guesses() == [NEAR]
 
 

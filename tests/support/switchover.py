@@ -26,6 +26,7 @@ from tests.support.waiting import until
 
 # PgBouncer's default pool size, and the setting that the scaling page gives.
 POOLER_SETTINGS = "default_pool_size = 20\nserver_login_retry = 2\n"
+WAITING_FOR_STANDBY = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
 
 
 class Route(StrEnum):
