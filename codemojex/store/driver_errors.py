@@ -45,8 +45,16 @@ _RECREATE_ADVICE = (
 # Since PostgreSQL 15, GRANT ALL PRIVILEGES ON DATABASE does not include this right.
 _CANNOT_CREATE_TABLES = _Outage("does not let this user create tables", _RECREATE_ADVICE)
 
+STANDBY_WAIT_STATE = "01000"
+"""The SQLSTATE of the warning that a commit has stopped waiting for the standby. The store raises it as an error."""
+
 # Keyed by SQLSTATE, or by its class (the first two characters).
 _POSTGRES_OUTAGES = {
+    STANDBY_WAIT_STATE: _Outage(
+        "cannot finish commits, because its synchronous standby does not confirm them",
+        "Start the standby, and check that pg_stat_replication on the primary lists it. To run without it, remove it "
+        "from synchronous_standby_names and reload the primary; a failover can then lose the latest commits",
+    ),
     "25006": _Outage(
         "is a standby or is read-only",
         "Unless a switchover is in progress, point DATABASE_URL at the primary, or turn off "
@@ -184,6 +192,11 @@ def classify_error(error: DBAPIError) -> Fault:
 def is_read_only(error: DBAPIError) -> bool:
     """Return whether PostgreSQL refused a write, because it is a standby or the transaction is read-only."""
     return getattr(error.orig, "sqlstate", None) == "25006"
+
+
+def is_standby_wait(error: BaseException | None) -> bool:
+    """Return whether a commit gave up waiting for a synchronous standby."""
+    return isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) == STANDBY_WAIT_STATE
 
 
 def primary_error_of(error: BaseException | None) -> BaseException | None:

@@ -33,6 +33,7 @@ from codemojex.store.driver_errors import (
     driver_message,
     is_out_of_file_descriptors,
     is_read_only,
+    is_standby_wait,
 )
 from codemojex.store.errors import (
     MalformedDatabaseUrl,
@@ -154,12 +155,15 @@ class Store:
 
     Attributes:
         listeners: called after each transaction that has recorded changes; see the `changes` module.
+        last_standby_wait: the monotonic time and the error message of the last commit that gave up waiting for a
+            synchronous standby.
     """
 
     def __init__(self, url: URL, connections: int = DEFAULT_POOL_SIZE) -> None:
         self.url = url
         self.counts = StoreCounts()
         self.listeners: list[changes.Listener] = []
+        self.last_standby_wait: tuple[float, str] | None = None
         self._is_sqlite = url.get_backend_name() == "sqlite"
         # This process's SQLite writers wait on this lock in arrival order. SQLite's file lock, which coordinates
         # separate processes, does not serve waiters in order.
@@ -335,9 +339,12 @@ class Store:
         try:
             transaction.commit()
         except DBAPIError as error:
-            if error.connection_invalidated:
-                raise UncertainCommit(describe_outage(error, self.url)) from error
-            raise
+            if not error.connection_invalidated:
+                raise
+            message = describe_outage(error, self.url)
+            if is_standby_wait(error):
+                self.last_standby_wait = time.monotonic(), message
+            raise UncertainCommit(message) from error
 
     def _final_error(self, conflict: TryAgain) -> StoreDown:
         cause = conflict.__cause__

@@ -178,6 +178,12 @@ def begin(connection: Connection, *, writes: bool, long: bool, durable: bool) ->
     )
 
 
+def limit_commit(tx: Connection, timeout_s: float) -> None:
+    """Give this transaction's commit its own response timeout. Call this after the transaction's last statement."""
+    driver: Any = tx.connection.driver_connection
+    driver.next_commit_timeout_s = timeout_s
+
+
 def plan_each_call(tx: Connection) -> None:
     """Plan the rest of this transaction's statements for their actual parameters. Does nothing on SQLite.
 

@@ -18,11 +18,18 @@ import psycopg
 from psycopg.pq import TransactionStatus
 
 from codemojex.store import postgres
+from codemojex.store.driver_errors import STANDBY_WAIT_STATE
 from codemojex.store.pipelining import Statement, defer
 
 T = TypeVar("T")
 
 _CANCEL_TIMEOUT_S = 2.0
+
+
+class _StandbyWait(psycopg.OperationalError):
+    """A commit is visible on the primary, but has stopped waiting for the synchronous standby to confirm it."""
+
+    sqlstate = STANDBY_WAIT_STATE
 
 
 class DeadlineConnection(psycopg.AsyncConnection[Any]):
@@ -31,6 +38,7 @@ class DeadlineConnection(psycopg.AsyncConnection[Any]):
     Attributes:
         primary_error: why the primary could not be used, if this connection leads to a standby instead. It becomes the
             cause of any refused write.
+        next_commit_timeout_s: see `postgres.limit_commit`.
     """
 
     defers_statements = False
@@ -38,12 +46,16 @@ class DeadlineConnection(psycopg.AsyncConnection[Any]):
     opened_at: float
     on_timeout: Callable[[], None] | None = None
     primary_error: psycopg.Error | None = None
+    next_commit_timeout_s: float | None = None
+    is_committing = False
+    _is_unconfirmed = False
 
     @classmethod
     async def open(cls, options: Mapping[str, Any]) -> Self:
         """Connect in autocommit mode, with libpq's ``options``."""
         connection = await cls.connect(**options, autocommit=True, cursor_factory=_Cursor)
         connection.opened_at = time.monotonic()
+        connection.add_notice_handler(connection._note_standby_wait)
         return connection
 
     def shut_down(self) -> None:
@@ -61,7 +73,31 @@ class DeadlineConnection(psycopg.AsyncConnection[Any]):
                 await statement()
 
     async def commit(self) -> None:
-        await _with_deadline(self, super().commit())
+        timeout_s, self.next_commit_timeout_s = self.next_commit_timeout_s, None
+        self.is_committing = True
+        try:
+            with postgres.response_timeout(timeout_s or postgres.response_timeout_s()):
+                await _with_deadline(self, self._commit_confirmed())
+        finally:
+            self.is_committing = False
+
+    async def _commit_confirmed(self) -> None:
+        """Commit. If the wait for a standby is cancelled, the server reports success, but this raises an error."""
+        self._is_unconfirmed = False
+        await super().commit()
+        if self._is_unconfirmed:
+            reason = "the wait for it was cancelled"
+            with suppress(psycopg.Error):  # a pooler may have no server connection left for this statement
+                [(names,)] = await (await self.execute("SHOW synchronous_standby_names")).fetchall()
+                reason = f"synchronous_standby_names is {names!r}"
+            await self.close()
+            raise _StandbyWait(reason)
+
+    def _note_standby_wait(self, notice: psycopg.errors.Diagnostic) -> None:
+        # Unlike the wait event in pg_stat_activity, this warning needs no second connection. The server's function
+        # sends another one, with another SQLSTATE, when a shutdown interrupts a wait that may have been normal.
+        if notice.source_function == "SyncRepWaitForLSN" and notice.sqlstate == STANDBY_WAIT_STATE:
+            self._is_unconfirmed = True
 
     async def rollback(self) -> None:
         await _with_deadline(self, super().rollback())
@@ -90,7 +126,11 @@ async def _with_deadline(connection: DeadlineConnection, request: Awaitable[T]) 
     timeout_s = postgres.response_timeout_s()
     abort_tasks: list[asyncio.Task[None]] = []
     loop = asyncio.get_running_loop()
-    timer = loop.call_later(timeout_s, lambda: abort_tasks.append(loop.create_task(_abort(connection))))
+    finished: asyncio.Future[None] = loop.create_future()
+    timer = loop.call_later(
+        timeout_s, lambda: abort_tasks.append(loop.create_task(_abort(connection, finished)))
+    )
+    late_error: psycopg.Error | None = None
     try:
         result = await request
         if not abort_tasks:
@@ -100,19 +140,24 @@ async def _with_deadline(connection: DeadlineConnection, request: Awaitable[T]) 
             error.__cause__ = connection.primary_error
         if not abort_tasks:
             raise
+        if isinstance(error, _StandbyWait):
+            late_error = error
     finally:
         timer.cancel()
+        finished.set_result(None)
         connection.is_in_transaction = connection.pgconn.transaction_status != TransactionStatus.IDLE
     await abort_tasks[0]
     await connection.close()
-    raise psycopg.OperationalError(f"no answer within {timeout_s:g} s")
+    raise late_error or psycopg.OperationalError(f"no answer within {timeout_s:g} s")
 
 
-async def _abort(connection: DeadlineConnection) -> None:
+async def _abort(connection: DeadlineConnection, finished: asyncio.Future[None]) -> None:
     """Cancel the statement so that it releases its locks, then wake its caller."""
     if connection.on_timeout:
         connection.on_timeout()
     if connection.is_in_transaction:
         with suppress(psycopg.Error):
             await connection.cancel_safe(timeout=_CANCEL_TIMEOUT_S)
+            if connection.is_committing:  # the answer shows whether the commit was waiting for a standby
+                await asyncio.wait([finished], timeout=_CANCEL_TIMEOUT_S)
     connection.shut_down()
