@@ -65,7 +65,6 @@ class Command:
     order: int
     senders: BaseFilter
     in_groups: Callback | None
-    players_only: bool
     admins: AdminLookup
     cost: Cost
     open_to_banned: bool
@@ -92,8 +91,6 @@ class Command:
         variants: list[tuple[BaseFilter, Any]] = [(self.senders, self._handle)]
         if self.in_groups is not None:
             variants.append((GROUP, self.in_groups))
-        if self.players_only:
-            variants.append((SENT_AS_CHAT, Turn.warn_anonymous))
         for senders, callback in variants:
             yield CommandHandler(self.names, callback, filters=senders)
 
@@ -114,7 +111,6 @@ def command(
     order: int = 1_000,
     senders: BaseFilter | None = None,
     in_groups: Callback | None = None,
-    players_only: bool = False,
     admins: AdminLookup = AdminLookup.NEVER,
     cost: Cost = (RateLimitKind.COMMAND,),
     open_to_banned: bool = False,
@@ -130,8 +126,8 @@ def command(
         menu: where the command is listed. Unless it is hidden, each catalog needs a ``command-NAME`` entry.
         order: the position in the menus, lowest first.
         senders: a filter for the messages that the function handles. The default accepts messages from a person.
+            An anonymous sender whom the filter rejects is told to use their own account.
         in_groups: a separate handler for groups. If given, the decorated function handles only private chats.
-        players_only: reply to anonymous senders that they cannot play, unless ``senders`` accepts them.
         cost: the rate limits it counts against, or a function of the first argument that returns them.
         open_to_banned: banned players may use the command in their private chat.
         registers: typing the command in a private chat registers the sender, because it stores a preference.
@@ -147,7 +143,6 @@ def command(
         order=order,
         senders=senders or (PERSON if in_groups is None else PRIVATE),
         in_groups=in_groups,
-        players_only=players_only,
         admins=admins,
         cost=cost,
         open_to_banned=open_to_banned,
@@ -186,8 +181,10 @@ class CommandTable:
         return self._commands_by_name.get(name)
 
     def handlers(self) -> list[Handler]:
-        """Return the handlers of all commands."""
-        return [handler for command in self._commands for handler in command.handlers()]
+        """Return the handlers of all commands, and then one for the anonymous senders whom they do not accept."""
+        handlers = [handler for command in self._commands for handler in command.handlers()]
+        refuse: Any = Turn.warn_anonymous
+        return [*handlers, CommandHandler(list(self._commands_by_name), refuse, filters=SENT_AS_CHAT)]
 
     def menu(self, *, group: bool = False) -> list[str]:
         """Return the names in the menu of private chats, or of groups."""

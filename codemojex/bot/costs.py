@@ -27,6 +27,8 @@ def cost_of(update: Update, handler: Handler) -> Sequence[RateLimitKind]:
     is_private = message.chat.type == Chat.PRIVATE
     if message.text is None:
         return [RateLimitKind.COMMAND] if is_private and message.effective_attachment else []
+    if isinstance(handler, CommandHandler) and message.sender_chat is not None:
+        return [RateLimitKind.COMMAND]  # an anonymous sender can neither guess nor start anything costly
     if isinstance(handler, CommandHandler) and (command := command_table().find(min(handler.commands))):
         _, argument, *_ = *message.text.split(maxsplit=2), ""
         return command.cost_of(argument.lower())

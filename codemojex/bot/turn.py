@@ -12,7 +12,6 @@ from telegram import Bot, Chat, Message, Update
 from codemojex.bot.raw_updates import RawUpdate, part, pressed_command
 from codemojex.game.refusals import AdminsOnly, GameRefused, GuessRefused
 from codemojex.game.words import Vocabulary
-from codemojex.play.actions import chats
 from codemojex.play.actions.types import language_for
 from codemojex.play.context import Context
 from codemojex.play.outbox import kinds, payloads
@@ -216,9 +215,8 @@ class Turn:
         return self.texts.with_typed_forms(refusal_text, [self.text])
 
     def warn_anonymous(self) -> None:
-        """Tell an anonymous admin, or someone posting as a channel, that they cannot play; once per chat."""
-        if not self.quiet and chats.record_first_warning(self.ctx, "disguise"):
-            self.reply(self.texts.anonymous_hint())
+        """Tell an anonymous admin, or someone posting as a channel, to use their own account."""
+        self.reply(self.texts.anonymous_hint())
 
 
 def toast_answer(

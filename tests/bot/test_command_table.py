@@ -45,7 +45,7 @@ def test_alias_shares_the_table_entry_of_its_command():
     table = CommandTable([row])
 
     assert table.find("place") is table.find("rank") is row
-    assert [each.commands for each in table.handlers()] == [{"rank", "place"}]
+    assert [each.commands for each in table.handlers()] == [{"rank", "place"}] * 2
     assert table.completions() == {"rank": [["a"]], "rank a": [["b"]], "place": [["a"]], "place a": [["b"]]}
 
 
@@ -55,16 +55,14 @@ def test_a_name_cannot_be_declared_twice():
 
 
 def test_groups_and_anonymous_senders_get_their_own_handlers(offline_harness):
-    table = CommandTable([declare("solo", in_groups=only_in_private, players_only=True), declare("open")])
+    table = CommandTable([declare("solo", in_groups=only_in_private), declare("open")])
     candidates, anonymous = table.handlers(), {"sender_chat": chat_of(FRUIT)}
 
     assert matching(candidates, offline_harness, "/solo")[1].callback is not only_in_private
     assert matching(candidates, offline_harness, "/solo", FRUIT)[1].callback is only_in_private
-    assert (
-        matching(candidates, offline_harness, "/solo", FRUIT, **anonymous)[1].callback.__name__
-        == "warn_anonymous"
-    )
-    assert matching(candidates, offline_harness, "/open", FRUIT, **anonymous)[1] is None
+    for text in ("/solo", "/open"):
+        handler = matching(candidates, offline_harness, text, FRUIT, **anonymous)[1]
+        assert handler.callback.__name__ == "warn_anonymous"
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""Edits and anonymous messages never count as moves, and each sender is warned once."""
+"""Edits and anonymous messages never count as moves."""
 
 from __future__ import annotations
 
@@ -86,7 +86,6 @@ async def test_user_posting_as_a_channel_cannot_give_up_or_change_settings(harne
         )
     )
 
-    # The two commands get one warning between them.
     assert (await harness.game(FRUIT)).state == "open"
     assert (await rows(harness.store, schema.chats))[0].mode is None
-    assert len(await harness.replies(FRUIT)) == 2
+    assert (await harness.replies(FRUIT))[1:] == [message_text("aside-anonymous")] * 2

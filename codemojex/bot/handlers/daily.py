@@ -18,7 +18,6 @@ from codemojex.texts import times, zones
     menu=Menu.EVERYWHERE,
     order=20,
     in_groups=contests.answer_in_group,
-    players_only=True,
     registers=True,
     completions={"": (("remind", "zone", "clock"),), "remind": (("usual", "off"),)},
 )

@@ -18,7 +18,6 @@ from codemojex.texts.buttons import menu
     touches=Touches.OTHERS,
     order=90,
     senders=PERSON | ANONYMOUS,
-    players_only=True,
     admins=AdminLookup.ALWAYS,
 )
 def give_up(turn: Turn) -> None:

@@ -45,7 +45,6 @@ def _touches(arguments: Sequence[str]) -> Touches:
     aliases=["again", "play"],
     menu=Menu.EVERYWHERE,
     order=10,
-    players_only=True,
     admins=AdminLookup.IF_RESTRICTED,
     completions={"": (tuple(Level), tuple(Mode), tuple(THEMES))},
 )

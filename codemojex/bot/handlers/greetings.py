@@ -33,18 +33,11 @@ _HELP_PAGES = {tab.value: tab for tab in HelpTab} | {"modes": HelpTab.SCORE, "fr
 
 
 def _greet_group(turn: Turn) -> None:
-    """Introduce the bot in a group, unless ``/start`` has an argument.
-
-    An argument comes from the link that adds the bot to a group, and the bot already sent a greeting when it joined.
-    """
-    if not turn.args:
-        sees_all_messages = bool(turn.bot.bot.can_read_all_group_messages) or chats.bot_sees_all(turn.ctx)
-        turn.reply(
-            turn.texts.greet_group(turn.bot.username, sees_all_messages),
-            turn.texts.group_buttons(turn.ctx.now, turn.ctx.rules.tz),
-        )
-    elif turn.args[0].startswith(ALERTS_PREFIX):
-        chats.accept_alerts(turn.ctx, turn.args[0])
+    sees_all_messages = bool(turn.bot.bot.can_read_all_group_messages) or chats.bot_sees_all(turn.ctx)
+    turn.reply(
+        turn.texts.greet_group(turn.bot.username, sees_all_messages),
+        turn.texts.group_buttons(turn.ctx.now, turn.ctx.rules.tz),
+    )
 
 
 def _start_cost(payload: str) -> Sequence[RateLimitKind]:
@@ -59,13 +52,17 @@ def _touches(arguments: Sequence[str]) -> Touches:
     return Touches.PLAYER if kind in ("", "daily") else Touches.CHAT
 
 
-@command("start", touches=_touches, menu=Menu.HIDDEN, in_groups=_greet_group, cost=_start_cost)
+@command("start", touches=_touches, menu=Menu.HIDDEN, senders=ANYONE, cost=_start_cost)
 def start(turn: Turn) -> None:
-    """Greet the player, or follow the deep link that they opened."""
+    """Greet the player or the group, or follow the deep link that the player opened."""
     payload = turn.args[0] if turn.args else ""
     if payload.startswith(ALERTS_PREFIX):
         chats.accept_alerts(turn.ctx, payload)
-    follow_link(turn, payload)
+    if turn.private:
+        follow_link(turn, payload)
+    elif not payload:
+        # A payload comes from the link that adds the bot to a group. The bot has already greeted it on joining.
+        _greet_group(turn)
 
 
 def follow_link(turn: Turn, payload: str) -> None:

@@ -31,7 +31,7 @@ from codemojex.play.actions.types import Touches
 from codemojex.texts.deep_links import pasted_code, pasted_payload
 
 
-@command("guess", touches=Touches.OTHERS, order=30, players_only=True, cost=guesses.submit.cost)
+@command("guess", touches=Touches.OTHERS, order=30, cost=guesses.submit.cost)
 def guess(turn: Turn) -> None:
     """Submit the text after the command. This reaches the bot even in groups with privacy mode on."""
     # Telegram measures the command in UTF-16 units. The command is ASCII and starts the message, so that length is also

@@ -23,7 +23,7 @@ def warn_about_edit(turn: Turn) -> None:
 
 def warn_anonymous_guess(turn: Turn) -> None:
     """Warn an anonymous sender whose message would otherwise have been a guess."""
-    if _is_new_guess(turn):
+    if _is_new_guess(turn) and chats.record_first_warning(turn.ctx, "disguise"):
         turn.warn_anonymous()
 
 

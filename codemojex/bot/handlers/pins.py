@@ -8,7 +8,7 @@ from codemojex.play.actions import pins
 from codemojex.play.actions.types import Touches
 
 
-@command("pin", touches=Touches.CHAT, menu=Menu.ADVANCED, order=50, players_only=True)
+@command("pin", touches=Touches.CHAT, menu=Menu.ADVANCED, order=50)
 def pin(turn: Turn) -> None:
     """Pin a symbol to a position. Without arguments, show the pins."""
     if turn.args:
@@ -18,7 +18,7 @@ def pin(turn: Turn) -> None:
     turn.reply(turn.texts.pinned(slots))
 
 
-@command("unpin", touches=Touches.CHAT, menu=Menu.ADVANCED, order=60, players_only=True)
+@command("unpin", touches=Touches.CHAT, menu=Menu.ADVANCED, order=60)
 def unpin(turn: Turn) -> None:
     """Unpin one position, or all of them."""
     position = None if not turn.args or turn.words[0] == "all" else turn.args[0]

@@ -18,7 +18,7 @@ _CHAT, _GLOBAL = "chat", "global"
 _NUMBER = re.compile(r"[1-9][0-9]{0,17}")
 
 
-@command("stats", touches=Touches.PLAYER, menu=Menu.PRIVATE, order=140, players_only=True)
+@command("stats", touches=Touches.PLAYER, menu=Menu.PRIVATE, order=140)
 def stats(turn: Turn) -> None:
     """Show the player's statistics. ``games [PAGE]`` lists their past games, and ``game ID`` shows one of them."""
     texts = turn.texts

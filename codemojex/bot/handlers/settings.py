@@ -28,7 +28,6 @@ _FIRST_PAGE_SETTINGS = ("level", "clock", "daily", "language")
     menu=Menu.EVERYWHERE,
     order=180,
     senders=PERSON | ANONYMOUS,
-    players_only=True,
     admins=AdminLookup.ALWAYS,
     registers=True,
     completions={
