@@ -110,6 +110,11 @@ class Turn:
         return [word.lower() for word in self.args]
 
     @property
+    def forwarded(self) -> bool:
+        """Whether the message was forwarded. Someone else may have written it, so it never confirms or guesses."""
+        return self.message.forward_origin is not None
+
+    @property
     def private(self) -> bool:
         """Whether the update comes from a private chat."""
         return self.ctx.actor.private

@@ -29,7 +29,8 @@ def ask_coach(turn: Turn) -> None:
             # This is the button under a finished game, so review that game even if another one has started.
             result = coach.review(turn.ctx)
         case [] | ["yes"]:
-            result = coach.ask(turn.ctx, agreed=bool(turn.args), replaces=turn.pressed_message)
+            has_agreed = bool(turn.args) and not turn.forwarded
+            result = coach.ask(turn.ctx, agreed=has_agreed, replaces=turn.pressed_message)
         case _:
             raise UnknownArgument("/coach", turn.words[0], ("yes", "no"))
     if isinstance(result, NeedsConsent):

@@ -37,7 +37,7 @@ def give_up(turn: Turn) -> None:
             raise UnknownArgument("/giveup", turn.args[0])
     result = endings.give_up(
         turn.ctx,
-        confirmed=is_confirmed,
+        confirmed=is_confirmed and not turn.forwarded,
         game_id=game_id,
         replaces=turn.pressed_message,
         reply_to=turn.reply_to,

@@ -49,7 +49,7 @@ def friends_(turn: Turn) -> None:
             removed_contact = friends.remove(ctx, key)
             turn.show(*texts.edit_friends_menu(friends.overview(ctx), removed_contact))
         case ["accept", token]:
-            _show_addition(turn, friends.accept_link(ctx, token.upper()))
+            _accept(turn, token.upper())
         case ["add", key]:
             _show_addition(turn, friends.add(ctx, key))
         case ["rival", game_id] if _GAME_ID.fullmatch(game_id):
@@ -65,6 +65,14 @@ def offer_comparison(turn: Turn, token: str) -> None:
         turn.reply(*turn.texts.friend_offer(offer.sender, token, turn.ctx.rules.app_url))
     elif not offer.is_valid:
         turn.reply(turn.texts.friend_unavailable())
+
+
+def _accept(turn: Turn, token: str) -> None:
+    """Accept a link's offer. A forwarded message is not the player's consent, so it only repeats the offer."""
+    if turn.forwarded and (sender := friends.inspect_link(turn.ctx, token).sender) is not None:
+        turn.reply(*turn.texts.friend_offer(sender, token, turn.ctx.rules.app_url))
+    else:
+        _show_addition(turn, friends.accept_link(turn.ctx, token))
 
 
 def _show_addition(turn: Turn, addition: Addition | None) -> None:

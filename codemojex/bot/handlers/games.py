@@ -121,7 +121,7 @@ def _running_game_policy(turn: Turn) -> IfRunning:
     flags = IfRunning.REFUSE
     if NEXT in turn.args:
         flags |= IfRunning.QUEUE
-    if INSTEAD in turn.args and not is_button_older_than_game(turn):
+    if INSTEAD in turn.args and not turn.forwarded and not is_button_older_than_game(turn):
         flags |= IfRunning.GIVE_UP
     if turn.pressed is not None:  # "Play" resumes the open game; a level button replaces it if unplayed
         flags |= IfRunning.REPLACE_UNPLAYED if turn.args else IfRunning.RESUME

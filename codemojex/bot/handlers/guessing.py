@@ -93,11 +93,8 @@ def handle_attachment(turn: Turn) -> None:
 
 def typed_input(turn: Turn, prefix_length: int = 0) -> TypedText:
     """Return the message as a possible guess, without its first ``prefix_length`` characters."""
-    message = turn.message
-    is_forwarded = message.forward_origin is not None
-    return TypedText(
-        turn.text[prefix_length:], message.message_id, turn.update.update_id, is_forwarded, turn.vocabulary
-    )
+    text, message_id = turn.text[prefix_length:], turn.message.message_id
+    return TypedText(text, message_id, turn.update.update_id, turn.forwarded, turn.vocabulary)
 
 
 def _reply_to_unknown_command(turn: Turn) -> None:

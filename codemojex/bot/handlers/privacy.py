@@ -35,7 +35,7 @@ def privacy_(turn: Turn) -> None:
     match turn.words:
         case ["export"]:
             _request(turn, RequestKind.EXPORT)
-        case ["forget", "yes"] if _is_prompt_outdated(turn):
+        case ["forget", "yes"] if turn.forwarded or _is_prompt_outdated(turn):
             turn.reply(*_prompt(turn))
         case ["forget", "yes"]:
             _request(turn, RequestKind.FORGET, turn.texts.forgotten())
