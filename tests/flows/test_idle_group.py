@@ -138,6 +138,37 @@ async def test_a_players_reaction_in_their_private_chat_is_not_answered(game):
     assert not saw_message(ada, "aside-edited")
 
 
+@pytest.mark.sampled(2)
+@pytest.mark.parametrize("in_group", [False, True])
+async def test_a_reaction_to_a_guess_that_pins_have_completed_is_not_answered(game, in_group):
+    ada = (await game.group("Fruit", "Ada")).ada if in_group else await game.person("Ada")
+    await ada.says("/new", "/pin 6 🍍")
+
+    # The pin completes the first guess, and replaces an emoji of the second. The third is refused as a repeat.
+    for text in (NEAR[:5], "🍎🍌🍇🍒🍓🍋", NEAR[:5], "👍"):
+        await ada.says(text)
+        await react_to_last_message(game, ada, ada)
+    await ada.says(FAR[1:])
+    message = ada.said
+    await ada.says("/pin 6 🍋")
+    await ada.person.react(message, "👍")
+    await game.rest()
+
+    assert len(await ada.chat.guessed()) == 3
+    assert not saw_message(ada.chat, "aside-edited")
+
+
+async def test_a_reaction_to_a_remark_about_a_guess_is_not_answered_if_its_author_has_pins(game):
+    group = await game.group("Fruit", "Ada", "Bo")
+    await group.ada.says("/new", NEAR)
+
+    for text in ("/pin 6 🍋", f"so {NEAR} was close", "😂😂😂😂😂"):
+        await group.bo.says(text)
+        await react_to_last_message(game, group.bo, group.ada)
+
+    assert not saw_message(group, "aside-edited")
+
+
 @pytest.mark.game(at=MONDAY, secret=None, usual="")
 async def test_the_answer_to_an_edit_does_not_reveal_what_others_guessed_in_the_daily(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")

@@ -22,6 +22,26 @@ async def test_an_edited_message_never_counts_and_is_explained_once(game):
     assert sum(message_text("aside-edited") in text for text in ada.chat.texts) == 1
 
 
+@pytest.mark.sampled(4)
+@pytest.mark.parametrize(
+    ("in_group", "text"),
+    [
+        (False, "🍌🍇🍓"),
+        (True, "🍌🍇🍓"),
+        (False, "banana grapes strawberry"),
+        (True, "/guess 🍌🍇🍓"),
+    ],
+)
+async def test_an_edit_that_fills_only_the_unpinned_spots_is_explained(game, in_group, text):
+    ada = (await game.group("Fruit", "Ada")).ada if in_group else await game.person("Ada")
+    await ada.says("/new", "/pin 1 🍎", "/pin 5 🍒", "/pin 6 🍍", "🍓🍇🍌")
+
+    await ada.edits(text)
+
+    assert ada.last == message_text("aside-edited")
+    assert [each.symbols for each in await ada.chat.guessed()] == ["🍎🍓🍇🍌🍒🍍"]
+
+
 async def test_editing_a_guess_does_not_submit_another(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")

@@ -6,12 +6,16 @@ An edit is therefore answered only if it looks like an attempt to make a guess t
 
 from __future__ import annotations
 
+import re
+
 from telegram.ext import filters
 
 from codemojex.bot.filters import EDITED, SENT_AS_CHAT, Handler, MessageHandler
 from codemojex.bot.handlers.guessing import typed_input
 from codemojex.bot.turn import Turn
 from codemojex.play.actions import chats, guesses
+
+_GUESS_COMMAND = re.compile(r"/guess\b(?:@\w+)?", re.IGNORECASE)
 
 
 def warn_about_edit(turn: Turn) -> None:
@@ -28,7 +32,9 @@ def warn_anonymous_guess(turn: Turn) -> None:
 
 
 def _is_new_guess(turn: Turn) -> bool:
-    return not turn.quiet and guesses.is_new_guess(turn.ctx, typed_input(turn), turn.message.date)
+    command = _GUESS_COMMAND.match(turn.text)
+    typed_text = typed_input(turn, prefix_length=0 if command is None else command.end())
+    return not turn.quiet and guesses.is_new_guess(turn.ctx, typed_text, turn.message.date)
 
 
 def handlers() -> list[Handler]:

@@ -6,10 +6,10 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 
 from codemojex.game import words
-from codemojex.game.overheard import extract_group_guess, extract_near_guess, is_code, may_contain_guess
+from codemojex.game.overheard import extract_group_guess, extract_near_guess, may_contain_guess
 from codemojex.game.parsing import MAX_CODE_POINTS, looks_like_guess, split_graphemes, strip_decorations
-from codemojex.game.pins import Slots, read_guess
-from codemojex.game.refusals import Forwarded, GameOver, NotAName, WrongLength
+from codemojex.game.pins import Slots, merge, read_guess
+from codemojex.game.refusals import Forwarded, GameOver, GuessRefused, NotAName, WrongLength
 from codemojex.game.words import Reading, TextKind, Vocabulary
 from codemojex.play.actions.action import action
 from codemojex.play.admission import routing
@@ -141,24 +141,40 @@ def submit_overheard(ctx: Context, message: TypedText) -> SubmittedGuess | None:
 def is_new_guess(ctx: Context, message: TypedText, sent_at: datetime) -> bool:
     """Return whether a message that cannot count, such as an edit, holds a guess that the open game does not have.
 
-    In a group, it must be a valid code. In a private chat, the right number of emojis is enough.
+    The guess may leave out the positions that the player has pinned. In a group, it must make a valid code. In a
+    private chat, the right number of symbols is enough.
     """
-    if message.forwarded or not may_contain_guess(message.text, message.vocabulary):
+    is_private = ctx.actor.private
+    if message.forwarded or not (is_private or may_contain_guess(message.text, message.vocabulary)):
         return False
-    game, is_private = ctx.running(ctx.watched_room()), ctx.actor.private
+    game = ctx.running(ctx.watched_room())
     # Telegram dates messages in whole seconds.
     if game is None or not game.takes_guesses(ctx.now) or sent_at < game.opened_at.replace(microsecond=0):
         return False
-    reading = extract_group_guess(message.text, game.keyboard, message.vocabulary)
-    symbols = () if reading is None else reading.symbols
-    if not (len(symbols) == game.places if is_private else is_code(symbols, game.keyboard)):
+    pins = ctx.pinned(game)
+    symbols: tuple[str, ...] = ()
+    if (overheard := extract_group_guess(message.text, game.keyboard, message.vocabulary)) is not None:
+        symbols = overheard.symbols
+    elif is_private and (reading := _parse_words(message, game, pins)).kind is TextKind.GUESS:
+        symbols = reading.symbols
+    if not symbols or len(symbols) not in _valid_lengths(pins) or _was_admitted_with(ctx, message, symbols):
         return False
+    try:
+        pinned_symbols = merge(symbols, pins, game.keyboard)
+    except GuessRefused:
+        return is_private
     # Other players' guesses are hidden outside a group, so the answer there must not depend on them.
-    player_id, code = ctx.actor.id if is_private else None, "".join(symbols)
-    return not (
-        routing.was_guessed(ctx.tx, game.id, code, player_id)
-        or routing.was_admitted(ctx.tx, ctx.actor.chat.id, message.message_id, code)
+    player_id = ctx.actor.id if is_private else None
+    codes = {"".join(symbols), "".join(pinned_symbols)}
+    return not any(routing.was_guessed(ctx.tx, game.id, code, player_id) for code in codes)
+
+
+def _was_admitted_with(ctx: Context, message: TypedText, symbols: tuple[str, ...]) -> bool:
+    """Return whether a message was admitted as a guess with these symbols in order, whatever was pinned then."""
+    remaining_symbols = iter(
+        split_graphemes(routing.admitted_code(ctx.tx, ctx.actor.chat.id, message.message_id))
     )
+    return all(symbol in remaining_symbols for symbol in symbols)
 
 
 def _submit(ctx: Context, message: TypedText, game_id: int | None = None) -> SubmittedGuess:

@@ -93,10 +93,10 @@ def was_guessed(tx: Connection, game_id: int, symbols: str, player_id: int | Non
     return bool(tx.execute(select(guess_exists)).scalar_one())
 
 
-def was_admitted(tx: Connection, chat_id: int, message_id: int, symbols: str) -> bool:
-    """Return whether a message was admitted as this guess, in any game."""
+def admitted_code(tx: Connection, chat_id: int, message_id: int) -> str:
+    """Return the guess that a message was admitted as, in any game; empty if it was not admitted."""
     is_message = (guesses.c.chat_id == chat_id) & (guesses.c.message_id == message_id)
-    return bool(tx.execute(select(exists().where(is_message, guesses.c.symbols == symbols))).scalar_one())
+    return tx.scalar(select(guesses.c.symbols).where(is_message)) or ""
 
 
 def chats_with_open_game(tx: Connection, chat_ids: Collection[int]) -> set[int]:
