@@ -96,7 +96,9 @@ def _player_card(language: Language, view: CardView, now: datetime) -> Html:
     if (contradiction := view.contradiction) is not None:
         guesses[contradiction.row] = mark_row(language, guesses[contradiction.row], contradiction.row)
     del guesses[:-MAX_FEED_LINES]
-    middle_lines = _rules(language, view) if before_first_guess else [*guesses, *_explanation(language, view)]
+    middle_lines = (
+        _rules(language, view, now) if before_first_guess else [*guesses, *_explanation(language, view)]
+    )
     advice = tip(language, view)
     draft = _tip_and_draft(language, view, advice)
     # With a tip or hints, omit the blank line before the draft, or the newest result would leave a small screen.
@@ -142,10 +144,14 @@ def _header(language: Language, view: CardView, now: datetime) -> Html:
         if game.closes_at is not None:
             parts.append(say("card-until", time=language.deadline(game.closes_at, now)))
     lines = _join_in_lines([*parts, *_daily_goals(language, view)])
-    if view.playing and view.day_closes_at is not None and view.day_closes_at - now <= _COUNTDOWN:
+    if view.playing and view.day_closes_at is not None and _is_counting_down(view, now):
         time_left = language.time_left(int(view.day_closes_at.timestamp()), int(now.timestamp()))
         lines.append(say("card-closes", left=time_left))
     return rows(*lines)
+
+
+def _is_counting_down(view: CardView, now: datetime) -> bool:
+    return view.day_closes_at is not None and view.day_closes_at - now <= _COUNTDOWN
 
 
 def _join_in_lines(parts: Sequence[str]) -> list[str]:
@@ -183,7 +189,7 @@ def _receives_ending_message(view: CardView) -> bool:
     return 0 < view.used < view.game.guess_limit and not any(map(_is_correct, view.guesses))
 
 
-def _rules(language: Language, view: CardView) -> list[Html]:
+def _rules(language: Language, view: CardView, now: datetime) -> list[Html]:
     """Return the goal and the legend. For a new player, add an explanation of the mode and the emojis' names."""
     game, say = view.game, language.say
     lines = [say("new-title", places=game.places), _legend(language, game)]
@@ -192,7 +198,8 @@ def _rules(language: Language, view: CardView) -> list[Html]:
     if view.learning:
         lines.append(say(f"new-{game.mode}"))
         lines.append(collapsed_quote(rows(*symbols.name_rows(language, game.keyboard.chars))))
-    elif view.day is not None:  # a new player has no other game to return to, so needs no such note
+    elif view.day is not None and not _is_counting_down(view, now):
+        # A new player has no other game to return to, and during the countdown there may be no time left to return.
         lines.append(say("daily-now"))
     return lines
 

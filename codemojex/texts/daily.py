@@ -12,7 +12,7 @@ from codemojex.play.daily.streaks import CALENDAR_WEEKS, Mark
 from codemojex.play.friends.news import News, news_of
 from codemojex.play.outbox import payloads
 from codemojex.texts import contests, friends, scores
-from codemojex.texts.buttons import menu
+from codemojex.texts.buttons import Menu, menu
 from codemojex.texts.daily_chart import render_chart
 from codemojex.texts.endings import Button, par_lines
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
@@ -41,6 +41,11 @@ class DailyTexts(TextsMixin):
     def daily_paused_button(self) -> dict[str, Any]:
         """Return the button that resumes a paused daily."""
         return menu([(self._say("button-resume-daily"), "/daily")])
+
+    def daily_left_for_good(self, day: str) -> Menu:
+        """Say that the reader has left yesterday's puzzle and cannot return to it, and offer today's."""
+        text = self._say("daily-left-for-good", day=self._language.day(date.fromisoformat(day)))
+        return text, menu([(self._say("step-todays-puzzle"), "/daily")])
 
     def in_daily(self) -> Html:
         """Say that a game has started in the reader's room, but that their guesses still go to the daily."""

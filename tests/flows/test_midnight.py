@@ -11,7 +11,7 @@ from codemojex.testing.miniapp import ApiError
 from codemojex.texts.steps import PLAY_COMMAND
 from tests.flows.dailies import crack_daily, start_daily, wrong_guesses
 from tests.flows.friends import accept, friends_of_ada, link_of, reports_of
-from tests.support.wording import has_message, saw_message
+from tests.support.wording import has_message, message_text, saw_message
 
 TUESDAY, WEDNESDAY = "2026-12-01", "2026-12-02"
 pytestmark = pytest.mark.game(at=datetime(2026, 11, 30, 12, tzinfo=UTC), secret=None, usual="")
@@ -113,6 +113,36 @@ async def test_another_game_takes_the_guesses_once_it_is_opened(game):
 
     assert (ada.chat.played.day, ada.chat.winner) == (None, "Ada")
     assert len(await game.guesses_of(played)) == 1
+
+
+async def test_leave_offers_to_resume_the_daily_only_before_midnight(game):
+    ada = await game.person("Ada")
+    played = await begin_at_23_58(game, ada)
+    await ada.says("/leave")
+    assert ada.last == message_text("daily-left")
+    await ada.presses(message_text("button-resume-daily"))
+    assert ada.chat.played.id == played.id
+
+    await wait_until(game, WEDNESDAY, "00:02")
+    await ada.says("/leave")
+
+    assert ada.last == message_text("daily-left-for-good", day="December 1")
+    await ada.presses(message_text("step-todays-puzzle"))
+    assert ada.chat.played.day == WEDNESDAY
+
+
+async def test_a_board_with_a_countdown_does_not_offer_to_finish_later(game):
+    ada = await game.person("Ada")
+    await crack_daily(game, ada, 1)
+    await wait_until(game, TUESDAY, "12:00")
+    await ada.says("/daily")
+    assert has_message(ada.last, "daily-now")
+
+    await wait_until(game, WEDNESDAY, "00:02")
+    await ada.says("/board")
+
+    assert has_message(ada.last, "card-closes", left="in 8 min")
+    assert not has_message(ada.last, "daily-now")
 
 
 @pytest.mark.parametrize("state", ["untouched", "left", "finished"])

@@ -63,7 +63,9 @@ def join(turn: Turn) -> None:
 def leave(turn: Turn) -> None:
     """Leave the daily puzzle or the friends' room. The room's button passes ``room``, so it never pauses the daily."""
     result = friend_rooms.leave(turn.ctx, room_only=list(turn.words) == ["room"])
-    if result.daily:
+    if result.past_day is not None:
+        turn.reply(*turn.texts.daily_left_for_good(result.past_day))
+    elif result.daily:
         turn.reply(turn.texts.daily_paused(), turn.texts.daily_paused_button())
     elif result.room is None:
         turn.reply(turn.texts.leave_confirmation(None), turn.texts.step_buttons("invite"))

@@ -55,10 +55,15 @@ class Joined:
 
 @dataclass(frozen=True, slots=True)
 class LeaveResult:
-    """What the player left: the daily, a room, or neither."""
+    """What the player left: the daily, a room, or neither.
+
+    Attributes:
+        past_day: the daily's date, if it was yesterday's. The player cannot return to that puzzle.
+    """
 
     daily: bool = False
     room: Room | None = None
+    past_day: str | None = None
 
 
 @action(private_only=True)
@@ -154,13 +159,13 @@ def join(ctx: Context, code: str) -> Joined:
 
 @action(private_only=True)
 def leave(ctx: Context, *, room_only: bool = False) -> LeaveResult:
-    """Pause the daily if the player is in the middle of it. Otherwise, or if ``room_only``, leave their room."""
+    """Leave the daily if the player is in the middle of it. Otherwise, or if ``room_only``, leave their room."""
     player = ctx.find_player()
     if player is None:
         return LeaveResult()
-    if not room_only and daily.still_playing(ctx.tx, [player.id], ctx.current_day()):
+    if not room_only and daily.still_playing(ctx.tx, [player.id], day := ctx.current_day()):
         daily.end(ctx.tx, player.id)
-        return LeaveResult(daily=True)
+        return LeaveResult(daily=True, past_day=None if day == ctx.today else day)
     return LeaveResult(room=leave_room(ctx))
 
 

@@ -25,6 +25,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
         *(
             texts.daily_already_finished(),
             texts.daily_paused(),
+            texts.daily_left_for_good("2026-12-01")[0],
             texts.daily_in_group(LINK),
             texts.reminders_in_private(LINK),
             texts.share_not_yet(),

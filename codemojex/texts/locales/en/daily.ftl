@@ -9,7 +9,7 @@ daily-cracked =
        *[other] 🏆 <b>Cracked in { $n } guesses!</b>
     }
 daily-cracked-hinted = 🏆 <b>Cracked in { $result }!</b>
-daily-missed = 🏁 <b>Out of guesses.</b> Better luck tomorrow!
+daily-missed = 🏁 <b>Out of guesses.</b> Better luck with the next puzzle!
 daily-code = The code was <tg-spoiler>{ $symbols }</tg-spoiler>
 daily-first = 🥇 You're the first to finish today!
 # The chart of all players' results. A bar is drawn before each of its rows.
@@ -39,6 +39,7 @@ daily-best-streak =
     }
 daily-already = You've finished today's puzzle. Your result is on its way.
 daily-left = 📅 Daily puzzle paused. You can finish it later today.
+daily-left-for-good = 📅 You've left the puzzle for { $day }. That day is over, so you can't go back to it.
 in-daily = 📅 You're still playing the daily puzzle. Finish it first, or send /leave to switch to your room's game now.
 daily-in-group = 📅 No spoilers here! Play the daily puzzle in a private chat with me: { $link }
 daily-remind-in-private = 🔔 Reminders are personal. Set yours in a private chat with me: { $link }

@@ -38,7 +38,7 @@ refused-too-slow =
         [1] Not so fast! The limit is one guess per second. That one didn't count, so send it again.
        *[other] Not so fast! The limit is one guess every { $n } seconds. That one didn't count, so send it again.
     }
-refused-already-solved = You've already cracked today's puzzle. Come back tomorrow for a new one!
+refused-already-solved = You've already cracked this puzzle. There's a new one every day!
 refused-day-over = The day is over, so the puzzle for { $day } has ended. Play today's with /daily.
 refused-stale-draft = That guess was already sent. Use the buttons on the latest board.
 
@@ -61,7 +61,7 @@ button-instead = Give up and start over
 button-next = ⏭ Play it next
 refused-nothing-to-give-up = There's no game to give up. Start one with /new.
 refused-not-yours-to-give-up = Make a guess first, then you can vote to give up.
-refused-daily-not-given-up = You can't give up on the daily puzzle, but you can take a break with /leave.
+refused-daily-not-given-up = You can't give up on the daily puzzle, but you can /leave it to play something else.
 refused-vote-counted = You've already voted. Votes so far: { $n } of { $needed }.
 refused-bad-option =
     I don't know the option “{ $option }”. Try something like <code>/new hard marks animals 15</code>.

@@ -9,7 +9,7 @@ daily-cracked =
        *[other] 🏆 <b>¡Descifrado en { $n } intentos!</b>
     }
 daily-cracked-hinted = 🏆 <b>¡Descifrado en { $result }!</b>
-daily-missed = 🏁 <b>Se acabaron los intentos.</b> ¡Mañana habrá más suerte!
+daily-missed = 🏁 <b>Se acabaron los intentos.</b> ¡Suerte en el próximo reto!
 daily-code = El código era <tg-spoiler>{ $symbols }</tg-spoiler>
 daily-first = 🥇 ¡Hoy terminaste antes que nadie!
 daily-chart = 🌍 Así les fue hoy a { NUMBER($n) } personas:
@@ -38,6 +38,7 @@ daily-best-streak =
     }
 daily-already = Ya terminaste el reto de hoy. Tu resultado está en camino.
 daily-left = 📅 Reto diario en pausa. Puedes terminarlo hoy más tarde.
+daily-left-for-good = 📅 Saliste del reto del { $day }. Ese día ya terminó, así que no podrás retomarlo.
 in-daily = 📅 Sigues en el reto diario. Termínalo primero o envía /leave para pasar ya a la partida de tu sala.
 daily-in-group = 📅 ¡Aquí, nada de spoilers! Juega el reto diario conmigo por privado: { $link }
 daily-remind-in-private = 🔔 Los recordatorios son personales. Configura el tuyo en un chat privado conmigo: { $link }

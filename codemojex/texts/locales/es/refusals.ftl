@@ -38,7 +38,7 @@ refused-too-slow =
         [1] ¡Más despacio! El límite es de un intento por segundo. Ese no contó, así que envíalo otra vez.
        *[other] ¡Más despacio! El límite es de un intento cada { $n } segundos. Ese no contó, así que envíalo otra vez.
     }
-refused-already-solved = Ya descifraste el reto de hoy. ¡Mañana habrá otro!
+refused-already-solved = Ya descifraste este reto. ¡Cada día hay uno nuevo!
 refused-day-over = Se acabó el día, y con él el reto del { $day }. Juega el de hoy con /daily.
 refused-stale-draft = Ese intento ya se envió. Usa los botones del último tablero.
 
@@ -61,7 +61,7 @@ button-instead = Rendirme y empezar otra
 button-next = ⏭ Jugarla después
 refused-nothing-to-give-up = No hay ninguna partida en la que rendirse. Empieza una con /new.
 refused-not-yours-to-give-up = Primero haz un intento, y luego podrás votar para que todos se rindan.
-refused-daily-not-given-up = En el reto diario no puedes rendirte, pero sí hacer una pausa con /leave.
+refused-daily-not-given-up = En el reto diario no puedes rendirte, pero sí salir con /leave y jugar otra partida.
 refused-vote-counted = Ya votaste. Votos hasta ahora: { $n } de { $needed }.
 refused-bad-option =
     No conozco la opción «{ $option }». Prueba algo como <code>/new difícil marcas animales 15</code>.

@@ -9,7 +9,7 @@ daily-cracked =
        *[other] 🏆 <b>Decifrou em { $n } palpites!</b>
     }
 daily-cracked-hinted = 🏆 <b>Decifrou em { $result }!</b>
-daily-missed = 🏁 <b>Acabaram os palpites.</b> Amanhã tem mais!
+daily-missed = 🏁 <b>Acabaram os palpites.</b> Boa sorte no próximo enigma!
 daily-code = O código era <tg-spoiler>{ $symbols }</tg-spoiler>
 daily-first = 🥇 Você foi a primeira pessoa a terminar hoje!
 # The chart of all players' results. A bar is drawn before each of its rows.
@@ -39,6 +39,7 @@ daily-best-streak =
     }
 daily-already = Você já terminou o enigma de hoje. Seu resultado está a caminho.
 daily-left = 📅 Enigma do dia pausado. Você pode terminar ainda hoje.
+daily-left-for-good = 📅 Você saiu do enigma de { $day }. Esse dia já acabou, então não dá para voltar a ele.
 in-daily = 📅 Você ainda está no enigma do dia. Termine primeiro ou mande /leave para ir já para a partida da sua sala.
 daily-in-group = 📅 Sem spoilers aqui! Jogue o enigma do dia no privado comigo: { $link }
 daily-remind-in-private = 🔔 Os lembretes são pessoais. Configure o seu em uma conversa privada comigo: { $link }

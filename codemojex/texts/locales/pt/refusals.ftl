@@ -38,7 +38,7 @@ refused-too-slow =
         [1] Calma! O limite é de um palpite por segundo. Esse não contou, então mande de novo.
        *[other] Calma! O limite é de um palpite a cada { $n } segundos. Esse não contou, então mande de novo.
     }
-refused-already-solved = Você já decifrou o enigma de hoje. Amanhã tem outro!
+refused-already-solved = Você já decifrou este enigma. Todo dia tem um novo!
 refused-day-over = O dia acabou, e o enigma de { $day } também. Jogue o de hoje com /daily.
 refused-stale-draft = Esse palpite já foi enviado. Use os botões do tabuleiro mais recente.
 
@@ -61,7 +61,7 @@ button-instead = Desistir e recomeçar
 button-next = ⏭ Jogar em seguida
 refused-nothing-to-give-up = Não há partida para desistir. Comece uma com /new.
 refused-not-yours-to-give-up = Dê um palpite antes de votar para desistir.
-refused-daily-not-given-up = Não dá para desistir do enigma do dia, mas você pode fazer uma pausa com /leave.
+refused-daily-not-given-up = Não dá para desistir do enigma do dia, mas você pode sair com /leave e jogar outra partida.
 refused-vote-counted = Você já votou. Votos até agora: { $n } de { $needed }.
 refused-bad-option =
     Não conheço a opção “{ $option }”. Tente algo como <code>/new difícil marcas animais 15</code>.
