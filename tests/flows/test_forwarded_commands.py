@@ -60,6 +60,14 @@ async def test_the_player_can_then_confirm_with_the_button(game, ada, language):
     assert ada.chat.played.closed_reason == "gave_up"
 
 
+async def test_a_mistyped_forwarded_command_is_suggested_without_its_confirmation(game, ada):
+    await forward(game, ada, "/privacyy forget yes")
+    assert ada.chat.buttons == ["/privacy"]
+
+    await ada.says("/privacyy export")
+    assert ada.chat.buttons == ["/privacy export"]
+
+
 async def test_a_forwarded_acceptance_only_offers_the_friendship(game):
     ada, bo = await registered(game, "Ada", "Bo")
     await bo.starts(await link_of(ada))

@@ -98,12 +98,13 @@ def typed_input(turn: Turn, prefix_length: int = 0) -> TypedText:
 
 
 def _reply_to_unknown_command(turn: Turn) -> None:
-    texts = turn.texts
-    if suggestion := texts.suggest_command(turn.text, turn.menu):
+    texts, command_word = turn.texts, turn.text.split()[0]
+    # A forwarded message's arguments may include a confirmation, which one tap on the suggestion would then give.
+    if suggestion := texts.suggest_command(command_word if turn.forwarded else turn.text, turn.menu):
         turn.reply(*suggestion)
     else:
         play = "play" if turn.private else "new"
-        turn.reply(texts.unknown_command(turn.text.split()[0]), texts.step_buttons(play, "help"))
+        turn.reply(texts.unknown_command(command_word), texts.step_buttons(play, "help"))
 
 
 def _try_enter_room(turn: Turn) -> bool:
