@@ -99,6 +99,13 @@ async def play_in_a_group(game, group):
     await game.pass_time(days=1)
 
 
+async def leave_after_midnight(game, ada):
+    await ada.says("/daily")
+    now = game.clock()
+    await game.pass_time(hours=24 - now.hour, minutes=2 - now.minute)
+    await ada.says("/leave")
+
+
 @pytest.mark.game(usual="", secret=SECRET, dice=3, at=TUESDAY_NOON, miniapp=True)
 @pytest.mark.parametrize("code", LANGUAGES)
 async def test_no_label_is_cut_and_no_command_loses_its_arguments(game, unused_builders, code):
@@ -108,6 +115,7 @@ async def test_no_label_is_cut_and_no_command_loses_its_arguments(game, unused_b
     await play_alone(ada)
     await play_with_a_friend(game, ada, bo)
     await play_in_a_group(game, group)
+    await leave_after_midnight(game, ada)
 
     messages = [
         event.message for chat in (ada.chat, bo.chat, group) for event in chat.events if event.message
