@@ -30,6 +30,7 @@ async def test_an_edited_message_never_counts_and_is_explained_once(game):
         (True, "🍌🍇🍓"),
         (False, "banana grapes strawberry"),
         (True, "/guess 🍌🍇🍓"),
+        (False, "🍌🍇🍎"),  # repeats a pinned emoji
     ],
 )
 async def test_an_edit_that_fills_only_the_unpinned_spots_is_explained(game, in_group, text):
