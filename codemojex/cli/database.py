@@ -153,8 +153,12 @@ def db_copy(
     hand_over_to_service_build()
     settings = load_admin_settings()
     from codemojex.audit import audit
+    from codemojex.process.right_database import find_earlier_mismatch
     from codemojex.store import backups, revision
 
+    if mismatch := find_earlier_mismatch(settings, settings.store_url):
+        warning = f"the source may be out of date: {mismatch.describe()}. DATABASE_URL names the source."
+        echo(f"codemojex: warning: {warning}", err=True)
     now = datetime.now(UTC)
     with _progress_bar() as progress:
         result = backups.copy_database(
@@ -244,9 +248,17 @@ def restore(
     from codemojex.cli.safety_backups import back_up_before
     from codemojex.process.right_database import newest_backup_at
     from codemojex.store import backups, revision
+    from codemojex.upkeep.backups.candidates import describe_candidates
+    from codemojex.upkeep.backups.status import list_candidates
 
     if settings.database_url is None:
         settings.make_home()
+    if len(candidates := list_candidates(settings)) > 1:
+        echo(
+            "codemojex: warning: this bot has run on a database that was older than its backups, so the newest "
+            f"backup may be the wrong one. Check the source of each: {describe_candidates(candidates)}.",
+            err=True,
+        )
     saved_file, warning = None, ""
 
     def save_other_game(owner: int, backup_owner: int | None) -> None:

@@ -5,6 +5,7 @@ The daily backups of a wrong database would rotate the good ones away. There are
 - An unused one. Every database that a bot has backed up records that bot as its owner, so a database without an owner
   and without players is not the one that the backups were taken from. The bot refuses it.
 - One that is older than the backups. It may be the right one after all, so the bot starts, but spares those backups.
+  Running on it makes it look current, so from then on the list of spared backups is the only evidence against it.
 """
 
 from __future__ import annotations
@@ -26,10 +27,11 @@ from codemojex.process.connections import read_database_usage
 from codemojex.store.errors import MalformedDatabaseUrl, SchemaMissing, StoreError
 from codemojex.store.urls import database_url, display_url
 from codemojex.store.usage import Usage
-from codemojex.upkeep.backups.catalog import Catalog, Entry, catalog_file, read_catalog
+from codemojex.upkeep.backups.candidates import Candidate, describe_candidates, find_candidates
+from codemojex.upkeep.backups.catalog import Catalog, catalog_file, read_catalog
 from codemojex.upkeep.backups.folder import BackupFolder
-from codemojex.upkeep.backups.spared import Mismatch, dated_backups, find_mismatch, read_spared
-from codemojex.upkeep.backups.status import backup_folders
+from codemojex.upkeep.backups.spared import Mismatch, dated_backups, find_mismatch
+from codemojex.upkeep.backups.status import backup_folders, list_spared
 
 log = structlog.get_logger(__name__)
 
@@ -47,7 +49,7 @@ class Diagnosis:
     Attributes:
         loss: it is unused, although there are backups.
         mismatches: it is older than backups that are still in rotation; by folder.
-        previous_url: it has no players, but this other database may have them, and is not older than the backups.
+        previous_url: it has no players, but this other database may have them, and was never found to be old.
     """
 
     loss: DatabaseLost | None = None
@@ -74,15 +76,24 @@ async def diagnose(settings: Settings, previous_urls: Sequence[str] | None = Non
     if previous_urls is None:
         previous_urls = [settings.model_copy(update={"database_url": None}).store_url]
     previous_url, previous_usage = await _find_players(previous_urls, settings.bot_id)
-    outdated = list(_find_mismatches(catalogs, previous_url, previous_usage).values()) if previous_url else []
-    newest = await asyncio.to_thread(_newest_backup, catalogs, bot_id)
-    if newest and not usage.is_used:
+    outdated = None
+    if previous_url:
+        outdated = await asyncio.to_thread(find_earlier_mismatch, settings, previous_url) or next(
+            iter(_find_mismatches(catalogs, previous_url, previous_usage).values()), None
+        )
+    candidates = await asyncio.to_thread(find_candidates, catalogs, bot_id)
+    if candidates and not usage.is_used:
         # If the newest backup was taken of the configured database, the game had already left the previous one.
-        folder, entry = newest
-        has_left = outdated or entry.database == display_url(database_url(settings.store_url))
-        loss = _describe_loss(settings, folder / entry.name, outdated)
+        has_left = outdated or candidates[-1].entry.database == display_url(database_url(settings.store_url))
+        loss = _describe_loss(settings, candidates, outdated)
         return Diagnosis(loss, mismatches, None if has_left else previous_url)
     return Diagnosis(None, mismatches, None if outdated else previous_url)
+
+
+def find_earlier_mismatch(settings: Settings, url: str) -> Mismatch | None:
+    """Return the record that the database at ``url`` was older than another one's backups, while those exist."""
+    name, mismatches = display_url(database_url(url)), (mismatch for _, mismatch in list_spared(settings))
+    return next((each for each in mismatches if each.database == name and each.other_sources), None)
 
 
 async def require_database(settings: Settings) -> None:
@@ -142,7 +153,7 @@ async def allow_new_game(settings: Settings) -> list[Path]:
             "--new-game never deletes. Leave out the option, or set DATABASE_URL to an empty database."
         )
     catalogs = _read_catalogs(backup_folders(settings), settings.bot_id)
-    folders = [folder for folder in catalogs if _newest_backup({folder: catalogs[folder]}, settings.bot_id)]
+    folders = [folder for folder in catalogs if find_candidates([folder], settings.bot_id)]
     for folder in folders:
         catalog_file(folder, str(settings.bot_id)).unlink(missing_ok=True)
     return folders
@@ -156,18 +167,6 @@ def _read_catalogs(folders: list[Path], bot_id: int | None) -> dict[Path, Catalo
             if catalog := read_catalog(folder, bot_id):
                 catalogs[folder] = catalog
     return catalogs
-
-
-def _newest_backup(catalogs: dict[Path, Catalog], bot_id: int | None) -> tuple[Path, Entry] | None:
-    """Return a folder and its newest backup. Spared backups count if none is left in rotation."""
-    for folder, catalog in catalogs.items():
-        entries = catalog.backups
-        if not entries:
-            with contextlib.suppress(OSError):
-                entries = [entry for mismatch in read_spared(folder, bot_id) for entry in mismatch.backups]
-        if entries:
-            return folder, entries[-1]
-    return None
 
 
 def _find_mismatches(catalogs: dict[Path, Catalog], url: str, usage: Usage) -> dict[Path, Mismatch]:
@@ -194,15 +193,26 @@ async def _find_players(urls: Sequence[str], bot_id: int | None) -> tuple[str | 
     return None, Usage()
 
 
-def _describe_loss(settings: Settings, backup: Path, outdated: list[Mismatch]) -> DatabaseLost:
+def _describe_loss(
+    settings: Settings, candidates: list[Candidate], outdated: Mismatch | None
+) -> DatabaseLost:
+    if len(candidates) == 1:
+        [(folder, entry)] = candidates
+        recovery = (
+            f"To recover the game, run `codemojex restore {shlex.quote(str(folder / entry.name))}`, "
+            f"which is a backup {entry.describe_origin()}."
+        )
+    else:
+        recovery = (
+            "Otherwise run `codemojex restore FILE` with a backup of the right database, which may not be the newest: "
+            f"{describe_candidates(candidates)}."
+        )
+    # An alert has only the start of this message, so the backups come before the warning.
     warning = (
-        f"Another database has players, but may be out of date: {outdated[0].describe()}. "
-        if outdated
-        else ""
+        f"Another database has players, but may be out of date: {outdated.describe()}. " if outdated else ""
     )
     return DatabaseLost(
         f"The database at {display_url(database_url(settings.store_url))} is missing or empty, but this bot has "
-        f"backups of a game. If the game is elsewhere, mount its disk or correct DATABASE_URL. {warning}"
-        f"To recover the game, run `codemojex restore {shlex.quote(str(backup))}`. "
+        f"backups of a game. If the game is elsewhere, mount its disk or correct DATABASE_URL. {recovery} {warning}"
         "To start afresh and keep the old backups, run `codemojex db upgrade --new-game`."
     )

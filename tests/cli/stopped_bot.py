@@ -3,19 +3,27 @@
 from __future__ import annotations
 
 import asyncio
-from datetime import UTC, datetime
+import json
+from contextlib import aclosing
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
 
+from codemojex.config.settings import Settings
 from codemojex.local.telegram import LocalTelegram
+from codemojex.process.right_database import spare_newer_backups
 from codemojex.store import backups, deployment, revision
+from codemojex.store.clock import SharedClock
+from codemojex.store.engine import open_store
 from codemojex.store.schema import metadata
 from codemojex.upkeep.backups.folder import BackupFolder
 from tests.store.backups.support import add_player, connected, execute
 from tests.support.commands import run_in_folder
 from tests.support.forks import Program
 from tests.support.servers import in_matrix
+
+DAY = timedelta(days=1)
 
 
 class Bot:
@@ -86,6 +94,46 @@ class Bot:
         done = await asyncio.to_thread(run_in_folder, words, self.folder, environment)
         assert (code in (None, done.returncode), "Traceback" in done.stderr) == (True, False), done
         return done.stdout + done.stderr
+
+
+def days_ago(days):
+    return datetime.now(UTC).replace(second=0, microsecond=0) - days * DAY
+
+
+def play(bot, *days, url=None):
+    """Run the bot on these days, and return their backups."""
+    files = []
+    for day in days:
+        bot.record_time(days_ago(day), url)
+        files.append(bot.take_daily_backup(days_ago(day), url=url, kept=7))
+    return files
+
+
+def settings_of(bot, **changes):
+    values = {
+        "telegram_token": bot.environment["TELEGRAM_TOKEN"],
+        "codemojex_home": bot.home,
+        "backup_dir": bot.backups.path,
+        "database_url": bot.url,
+    }
+    return Settings(None, **values | changes)
+
+
+async def clock_of(bot, store, **changes):
+    return await SharedClock.of(store, lambda usage: spare_newer_backups(settings_of(bot, **changes), usage))
+
+
+async def start(bot, **changes):
+    """Do what a starting process does with the time, with its health check going first."""
+    async with aclosing(open_store(changes.get("database_url", bot.url))) as store:
+        clock = await clock_of(bot, store, **changes)
+        await store.transact(lambda tx: deployment.record_write_check(tx, clock()))
+        await clock.sync()
+
+
+async def doctor(bot, what="old database", **variables):
+    report = json.loads(await bot.run("doctor", "--preflight", "--json", code=None, **variables))
+    return [finding for finding in report["findings"] if finding["what"] == what]
 
 
 @pytest.fixture

@@ -2,74 +2,37 @@
 
 from __future__ import annotations
 
-import json
 from contextlib import aclosing
 from datetime import UTC, datetime, timedelta
 
 import pytest
 from structlog.testing import capture_logs
 
-from codemojex.config.settings import Settings
 from codemojex.monitoring.checks.files import backup_finding, mismatch_finding
 from codemojex.process import right_database
-from codemojex.process.right_database import spare_newer_backups
 from codemojex.store import clock as clocks
 from codemojex.store import deployment
-from codemojex.store.clock import SharedClock
 from codemojex.store.engine import open_store
 from codemojex.upkeep.backups.folder import BackupFolder
 from codemojex.upkeep.backups.status import list_spared, read_status
-from tests.cli.stopped_bot import on_default_database
+from tests.cli.stopped_bot import (
+    DAY,
+    clock_of,
+    days_ago,
+    doctor,
+    on_default_database,
+    play,
+    settings_of,
+    start,
+)
 from tests.store.backups.support import connected
 from tests.support.log_events import events
 
 pytestmark = pytest.mark.slow
 
-DAY = timedelta(days=1)
-
-
-def days_ago(days):
-    return datetime.now(UTC).replace(second=0, microsecond=0) - days * DAY
-
-
-def play(bot, *days, url=None):
-    """Run the bot on these days, and return their backups."""
-    files = []
-    for day in days:
-        bot.record_time(days_ago(day), url)
-        files.append(bot.take_daily_backup(days_ago(day), url=url, kept=7))
-    return files
-
-
-def settings_of(bot, **changes):
-    values = {
-        "telegram_token": bot.environment["TELEGRAM_TOKEN"],
-        "codemojex_home": bot.home,
-        "backup_dir": bot.backups.path,
-        "database_url": bot.url,
-    }
-    return Settings(None, **values | changes)
-
-
-async def clock_of(bot, store, **changes):
-    return await SharedClock.of(store, lambda usage: spare_newer_backups(settings_of(bot, **changes), usage))
-
-
-async def start(bot, **changes):
-    """Do what a starting process does with the time, with its health check going first."""
-    async with aclosing(open_store(changes.get("database_url", bot.url))) as store:
-        clock = await clock_of(bot, store, **changes)
-        await store.transact(lambda tx: deployment.record_write_check(tx, clock()))
-        await clock.sync()
-
 
 def spared(bot):
     return [folder / entry.name for folder, each in list_spared(settings_of(bot)) for entry in each.backups]
-
-
-async def doctor(bot, what="old database", **variables):
-    report = json.loads(await bot.run("doctor", "--preflight", "--json", code=None, **variables))
-    return [finding for finding in report["findings"] if finding["what"] == what]
 
 
 @pytest.mark.parametrize("changes", [{}, {"telegram_token": None}], ids=["bot", "worker"])

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+from collections.abc import Sequence
 from datetime import datetime, timedelta
 from itertools import groupby
 from pathlib import Path
@@ -12,6 +13,7 @@ from codemojex.config.settings import Settings
 from codemojex.monitoring.findings import OFF, EarlyWarning, Finding, Level
 from codemojex.store.errors import StoreError
 from codemojex.store.urls import database_url
+from codemojex.upkeep.backups.candidates import Candidate, describe_candidates
 from codemojex.upkeep.backups.spared import Mismatch
 from codemojex.upkeep.backups.status import BackupStatus
 from emq.monitoring.display import format_age
@@ -24,9 +26,9 @@ OLD_DATABASE = "old database"
 # Spared backups may be kept for months. A warning that lasted as long would suppress the alert about the next mistake.
 _WARN_OF_MISMATCH_FOR = timedelta(days=1)
 _MISMATCH_FIX = (
-    "check DATABASE_URL first, because players may be seeing old data. If it is wrong, correct it and restart. If it "
-    "is right and only the backups come from a wrong database, restore nothing. Restore a spared backup only if the "
-    "right database is gone or has been set back. Delete the spared files when you no longer need them"
+    "check DATABASE_URL first, because players may be seeing old data. If it is wrong, correct it and restart. "
+    "Only if the right database is gone or has been set back, restore a backup of it, which may not be the "
+    "newest{candidates}. Delete the spared files when you no longer need them"
 )
 
 _FIX_BY_DISK = {
@@ -83,7 +85,9 @@ def _format_size(size_bytes: int) -> str:
     return f"{size_bytes / 1e9:,.1f} GB" if size_bytes >= 1e9 else f"{size_bytes / 1e6:.0f} MB"
 
 
-def mismatch_finding(folder: Path, mismatch: Mismatch, now: datetime) -> Finding:
+def mismatch_finding(
+    folder: Path, mismatch: Mismatch, now: datetime, candidates: Sequence[Candidate] = ()
+) -> Finding:
     """Report backups that were found to be newer than the database. After a day, the warning becomes a note."""
     names = "; ".join(
         ", ".join(entry.name for entry in entries) + (f" (of {source})" if source else "")
@@ -91,7 +95,8 @@ def mismatch_finding(folder: Path, mismatch: Mismatch, now: datetime) -> Finding
     )
     detail = f"on {mismatch.at:%Y-%m-%d}, {mismatch.describe()}. The bot spares the newer backups in {folder}: {names}"
     is_recent = abs(now - mismatch.at) < _WARN_OF_MISMATCH_FOR
-    return (EarlyWarning if is_recent else Finding)(OLD_DATABASE, Level.NOTE, detail, _MISMATCH_FIX)
+    fix = _MISMATCH_FIX.format(candidates=f": {describe_candidates(candidates)}" if candidates else "")
+    return (EarlyWarning if is_recent else Finding)(OLD_DATABASE, Level.NOTE, detail, fix)
 
 
 def backup_finding(status: BackupStatus, now: datetime) -> Finding:

@@ -7,6 +7,7 @@ cannot change.
 from __future__ import annotations
 
 import os
+from collections.abc import Collection
 from datetime import datetime, timedelta
 from pathlib import Path
 from typing import Self
@@ -58,6 +59,10 @@ class Entry(BaseModel):
     size_bytes: int
     database: str | None = None
 
+    def describe_origin(self) -> str:
+        """Return a phrase with the source and the date."""
+        return f"of {self.database or 'an unknown database'}, from {self.at:%Y-%m-%d %H:%M} UTC"
+
 
 class Catalog(JsonFile):
     """What has happened in one backup folder.
@@ -80,6 +85,11 @@ class Catalog(JsonFile):
     def drop_missing(self, folder: Path) -> None:
         """Forget the backups whose files were deleted, truncated or replaced."""
         self.backups = [entry for entry in self.backups if _size(folder / entry.name) == entry.size_bytes]
+
+    def without(self, sources: Collection[str]) -> Self:
+        """Return a copy that lacks the backups of these databases."""
+        backups = [entry for entry in self.backups if entry.database not in sources]
+        return self.model_copy(update={"backups": backups})
 
     def forget_attempts(self) -> None:
         """Clear the attempts and the failure, after a good backup."""

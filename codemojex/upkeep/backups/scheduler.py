@@ -21,7 +21,7 @@ from codemojex.upkeep.backups import snapshot
 from codemojex.upkeep.backups.catalog import INTERVAL, Catalog, Failure
 from codemojex.upkeep.backups.folder import BackupFolder
 from codemojex.upkeep.backups.lease import BackupLease
-from codemojex.upkeep.backups.status import set_fallback_failure
+from codemojex.upkeep.backups.status import list_spared, set_fallback_failure, wrong_sources
 from codemojex.upkeep.child import WorkFailed
 
 log = structlog.get_logger(__name__)
@@ -90,9 +90,10 @@ class BackupScheduler:
                 return delay
             with lock:
                 catalog = await asyncio.to_thread(self._folder.load, self._clock())
+                sources = await asyncio.to_thread(wrong_sources, self._settings)
                 if only_prepare:
                     await asyncio.to_thread(self._folder.save, catalog)
-                elif remaining := self._time_until_due(catalog):
+                elif remaining := self._time_until_due(catalog.without(sources)):
                     delay = min(delay, remaining)
                 else:
                     await self._take_turn(catalog, lock.fileno())
@@ -118,16 +119,30 @@ class BackupScheduler:
     async def _take_turn(self, catalog: Catalog, lock_descriptor: int) -> None:
         """Take the backup unless another machine does, and record the outcome."""
         if self._lease is None or await self._lease.acquire():
+            is_our_turn, published_at = True, None
+        else:
+            published_at = await self._lease.published_at()
+            is_our_turn = await asyncio.to_thread(self._is_wrong_backup, catalog, published_at)
+        if is_our_turn:
             try:
                 await self._back_up(catalog, lock_descriptor)
             except (WorkFailed, OSError) as error:
                 catalog.failure = self._report(error)
                 if self._on_damage and "is damaged" in str(error):
                     await self._on_damage()
-        elif at := await self._lease.published_at():
-            catalog.elsewhere_at = at
+        elif published_at:
+            catalog.elsewhere_at = published_at
             catalog.forget_attempts()
         await asyncio.to_thread(self._folder.rotate, catalog, self._settings.backups_kept)
+
+    def _is_wrong_backup(self, catalog: Catalog, at: datetime | None) -> bool:
+        """Return whether the backup that the lease dates to ``at``, in whole seconds, is of an abandoned database."""
+        spared = [entry for _, mismatch in list_spared(self._settings) for entry in mismatch.backups]
+        sources = wrong_sources(self._settings)
+        return at is not None and any(
+            entry.database in sources and abs(entry.at - at) < timedelta(seconds=1)
+            for entry in (*catalog.backups, *spared)
+        )
 
     async def _back_up(self, catalog: Catalog, lock_descriptor: int) -> None:
         folder, at, started_at_s = self._folder, self._clock(), uptime_s()

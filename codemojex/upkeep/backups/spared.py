@@ -9,6 +9,7 @@ earlier release would drop the list from the catalog.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from datetime import datetime
 from pathlib import Path
 
@@ -32,6 +33,11 @@ class Mismatch(BaseModel):
     written_at: AwareDatetime
     backups: list[Entry]
 
+    @property
+    def other_sources(self) -> set[str | None]:
+        """The sources of the backups, except the database itself, which is their source if it was set back."""
+        return {entry.database for entry in self.backups} - {self.database}
+
     def describe(self) -> str:
         """Return a clause with both dates."""
         return (
@@ -53,6 +59,18 @@ def find_mismatch(catalog: Catalog, database: str, written_at: datetime, now: da
     """Return the backups that are newer than a database, if there are any."""
     newer = [entry for entry in dated_backups(catalog, now) if entry.at > written_at + MAX_RECORD_GAP]
     return Mismatch(at=now, database=database, written_at=written_at, backups=newer) if newer else None
+
+
+def find_abandoned(mismatches: Iterable[Mismatch]) -> set[str]:
+    """Return the databases that were found to be older than the backups of another. Pass the oldest mismatch first.
+
+    When the bot returns to the right database, that is older than the abandoned one's backups. This does not count.
+    """
+    abandoned: set[str] = set()
+    for mismatch in mismatches:
+        if mismatch.other_sources - abandoned:
+            abandoned.add(mismatch.database)
+    return abandoned
 
 
 def read_spared(folder: Path, bot_id: int | None) -> list[Mismatch]:

@@ -11,8 +11,11 @@ from types import SimpleNamespace
 import pytest
 
 import emq
+from codemojex.store.urls import database_url, display_url
 from codemojex.upkeep.backups.catalog import catalog_file
+from codemojex.upkeep.backups.folder import BackupFolder
 from codemojex.upkeep.backups.lease import BackupLease
+from codemojex.upkeep.backups.spared import find_mismatch
 from codemojex.upkeep.child import RESERVE_BYTES
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("snapshots")]
@@ -221,3 +224,68 @@ async def test_backup_is_taken_while_the_queue_server_is_unavailable(start):
     await bot.check()
 
     assert contents(bot) == ["backup 1"]
+
+
+RIGHT, ABANDONED = "postgresql://db.example/game", "postgresql://old.example/game"
+
+
+async def run_on_old_database(start, time, url=ABANDONED, **options):
+    """Spare the backups because the database at ``url`` is a month old, and take a backup of that."""
+    bot = start(database_url=url, **options)
+    folder = BackupFolder(bot.folder, 7)
+    with folder.lock():
+        catalog, source = folder.load(time()), display_url(database_url(url))
+        folder.spare(catalog, find_mismatch(catalog, source, time() - timedelta(days=30), time()))
+    time.advance(minutes=1)
+    await bot.check()
+    time.advance(minutes=1)
+
+
+async def test_backup_of_an_abandoned_database_counts_only_while_that_is_configured(start, time, snapshots):
+    await (bot := start(database_url=RIGHT)).check()
+    await run_on_old_database(start, time)
+    right_file, wrong_file = bot.files
+
+    await (unchanged := start(database_url=ABANDONED)).check()
+    assert (snapshots.count, unchanged.status.last_file) == (2, wrong_file)
+
+    assert bot.status.last_file == right_file
+    await start(database_url=RIGHT).check()
+    await start(database_url=RIGHT).check()
+    assert (snapshots.count, bot.status.last_file) == (3, bot.files[-1])
+
+
+async def test_lease_of_an_abandoned_database_does_not_delay_the_next_backup(
+    start, time, snapshots, valkey_url, queue
+):
+    time.advance(seconds=0.6)  # the lease stores whole seconds
+    await start(database_url=RIGHT).check()
+    async with await emq.connect(valkey_url) as connector:
+        lease = BackupLease(connector.command, queue)
+        await run_on_old_database(start, time, lease=lease)
+
+        await (bot := start(database_url=RIGHT, lease=lease)).check()
+
+    assert (snapshots.count, bot.status.last_file) == (3, bot.files[-1])
+
+
+@pytest.mark.parametrize("history", ["none", "set back", "return"])
+async def test_another_url_of_the_same_database_changes_nothing(start, time, snapshots, history):
+    await start(database_url=RIGHT).check()
+    if history == "set back":
+        await run_on_old_database(start, time, RIGHT)
+    elif history == "return":
+        await run_on_old_database(start, time)
+        await run_on_old_database(start, time, RIGHT)
+    count = snapshots.count
+
+    await (bot := start(database_url="postgresql://role@pooler.example:6432/game")).check()
+
+    assert (snapshots.count, bot.status.last_file) == (count, bot.files[-1])
+
+
+async def test_status_survives_a_malformed_url_after_backups_were_spared(start, time):
+    await start(database_url=RIGHT).check()
+    await run_on_old_database(start, time)
+
+    assert (bot := start(database_url="nonsense")).status.last_file == bot.files[0]
