@@ -89,7 +89,7 @@ def db_downgrade(
     if current_revision != target_revision:
         if not yes and sys.stdin.isatty():
             downgrade.confirm(_display_name(settings.store_url), current_revision, to)
-        backup_file = back_up_before("downgrade", settings, current_revision)
+        backup_file = back_up_before("downgrade", settings, settings.store_url, current_revision)
         backups.require_unused(settings.store_url)  # a bot may have started in the meantime
     lines = [revision.downgrade(settings.store_url, to=target_revision, force=force)]
     if backup_file is not None:
@@ -146,6 +146,7 @@ def db_copy(
     """Copy all data to another SQLite or PostgreSQL database. Stop bots and workers first.
 
     The source is the configured database. The copy is committed only if its row counts and audit match the source's.
+    If the target holds another bot's game, --replace first saves it as `db downgrade` does.
     Pass the target's password in PGPASSWORD to keep it out of the process list.
     """
     if context.args:
@@ -153,19 +154,21 @@ def db_copy(
     hand_over_to_service_build()
     settings = load_admin_settings()
     from codemojex.audit import audit
+    from codemojex.cli.safety_backups import OtherGame
     from codemojex.process.right_database import find_earlier_mismatch
     from codemojex.store import backups, revision
 
     if mismatch := find_earlier_mismatch(settings, settings.store_url):
         warning = f"the source may be out of date: {mismatch.describe()}. DATABASE_URL names the source."
         echo(f"codemojex: warning: {warning}", err=True)
-    now = datetime.now(UTC)
+    now, other_game = datetime.now(UTC), OtherGame("copy", settings, target_url)
     with _progress_bar() as progress:
         result = backups.copy_database(
             settings.store_url,
             target_url,
             lambda tx: {violation.name: violation.count for violation in audit(tx, now).violations},
             replace=replace,
+            on_other_owner=other_game.save,
             progress=progress,
         )
     target = _display_name(target_url)
@@ -176,9 +179,11 @@ def db_copy(
     lines = [
         f"Copied {_display_name(settings.store_url)} to {target} ({counts}).",
         f"Row counts match in all {len(result.rows)} tables. {verdict}",
+        *other_game.lines,
         "To use the copy, set DATABASE_URL to the target and start the bot.",
     ]
-    _print_result(settings, as_json, lines, {"target": target, "revision": revision.head(), **asdict(result)})
+    fields = {"target": target, "revision": revision.head(), "backup": other_game.file, **asdict(result)}
+    _print_result(settings, as_json, lines, fields)
 
 
 def backup(
@@ -245,7 +250,7 @@ def restore(
     backup, --replace first saves it as `db downgrade` does.
     """
     settings = load_admin_settings()
-    from codemojex.cli.safety_backups import back_up_before
+    from codemojex.cli.safety_backups import OtherGame
     from codemojex.process.right_database import newest_backup_at
     from codemojex.store import backups, revision
     from codemojex.upkeep.backups.candidates import describe_candidates
@@ -259,23 +264,12 @@ def restore(
             f"backup may be the wrong one. Check the source of each: {describe_candidates(candidates)}.",
             err=True,
         )
-    saved_file, warning = None, ""
-
-    def save_other_game(owner: int, backup_owner: int | None) -> None:
-        nonlocal saved_file, warning
-        saved_file = back_up_before("restore", settings, str(owner))
-        echo(f"Saved the game of bot {owner} to {saved_file}.", err=True)
-        warning = (
-            f"The previous data belonged to bot {owner}, but the backup belongs to "
-            f"{'no bot' if backup_owner is None else f'bot {backup_owner}'}. "
-            f"To undo this, run `{command_line('restore', '--replace', saved_file)}`."
-        )
-
+    other_game = OtherGame("restore", settings, settings.store_url)
     result = backups.restore(
         settings.store_url,
         file,
         replace=replace,
-        on_other_owner=save_other_game,
+        on_other_owner=other_game.save,
         written_at=newest_backup_at(settings),
     )
     lines = [
@@ -284,8 +278,7 @@ def restore(
     ]
     if result.replaced_players is not None:
         lines.append(f"Replaced the previous data (players: {result.replaced_players:,}).")
-    if warning:
-        lines.append(warning)
+    lines += other_game.lines
     if result.damaged_files:
         lines.append(f"The previous database was damaged. Its files were moved to {result.damaged_files}.")
     if needs_upgrade := result.revision != revision.head():
@@ -299,7 +292,12 @@ def restore(
         lines.append(
             f"GAMES_KEPT_DAYS={days}: older games will be deleted at the next start. Set it to 0 to keep them."
         )
-    fields = {"file": file.absolute(), "needs_upgrade": needs_upgrade, "backup": saved_file, **asdict(result)}
+    fields = {
+        "file": file.absolute(),
+        "needs_upgrade": needs_upgrade,
+        "backup": other_game.file,
+        **asdict(result),
+    }
     _print_result(settings, as_json, lines, fields)
 
 

@@ -2,28 +2,59 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
 
+from codemojex.cli import echo
+from codemojex.cli.common import command_line
 from codemojex.config.settings import Settings
 from codemojex.store import backups
 from codemojex.store.backups.access import sqlite_path
 from codemojex.store.urls import database_url
 
 
-def back_up_before(action: str, settings: Settings, label: str) -> Path:
-    """Back up the database to a new file, whose name contains ``action`` and ``label``, and return its path.
+def back_up_before(action: str, settings: Settings, url: str, label: str) -> Path:
+    """Back up the database at ``url`` to a new file, named after ``action`` and ``label``, and return its path.
 
     Raises:
         StoreError: no backup was written.
     """
-    sqlite_file = sqlite_path(database_url(settings.store_url))
+    sqlite_file = sqlite_path(database_url(url))
     folder = settings.backup_folder or (sqlite_file.parent if sqlite_file else settings.make_home())
     file = folder.absolute() / f"before-{action}-{label}-{datetime.now(UTC):%Y%m%dT%H%M%S.%f}.backup"
     try:
-        backups.back_up(settings.store_url, file, require_pg_dump=False)
+        backups.back_up(url, file, require_pg_dump=False)
     except backups.Unwritable as error:
         raise backups.Unwritable(
             f"The {action} needs a backup, so nothing was changed. {error} To use another folder, set BACKUP_DIR."
         ) from None
     return file
+
+
+@dataclass(slots=True)
+class OtherGame:
+    """Saves another bot's game before the command ``action`` overwrites the database at ``url``.
+
+    Attributes:
+        file: the saved game; None if there was none to save.
+        lines: what the command's result must say about it.
+    """
+
+    action: str
+    settings: Settings
+    url: str = field(repr=False)
+    file: Path | None = None
+    lines: list[str] = field(default_factory=list)
+
+    def save(self, owner: int, new_owner: int | None) -> None:
+        """Back up the game of bot ``owner``. Raises `StoreError` if no backup was written."""
+        self.file = back_up_before(self.action, self.settings, self.url, str(owner))
+        echo(f"Saved the game of bot {owner} to {self.file}.", err=True)
+        # The URL itself may contain a password.
+        variable = "" if self.url == self.settings.store_url else "DATABASE_URL=TARGET_URL "
+        self.lines.append(
+            f"The previous data belonged to bot {owner}, but the new data belongs to "
+            f"{'no bot' if new_owner is None else f'bot {new_owner}'}. "
+            f"To undo this, run `{variable}{command_line('restore', '--replace', self.file)}`."
+        )

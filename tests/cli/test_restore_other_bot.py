@@ -1,14 +1,16 @@
-"""`restore --replace` first saves a game that belongs to another bot than the backup."""
+"""`restore --replace` and `db copy --replace` first save a game that belongs to another bot than the new data."""
 
 from __future__ import annotations
 
 import json
 import re
 import shlex
+import sqlite3
+from contextlib import closing
 
 import pytest
 
-from codemojex.store import backups
+from codemojex.store import backups, revision
 from tests.cli.stopped_bot import on_default_database
 from tests.store.backups.support import add_player, contents, execute
 
@@ -77,3 +79,75 @@ async def test_damaged_database_of_another_bot_is_moved_aside_as_any_other(bot, 
     result = json.loads(await bot.run("restore", "--replace", "--json", file))
 
     assert (result["backup"], bool(result["damaged_files"])) == (None, True)
+
+
+def source_of(bot, owner):
+    """Return the settings of a test bot with a database of its own, whose operator mistakes ``bot`` for a target."""
+    revision.upgrade(url := f"sqlite:///{bot.folder}/source")
+    execute(url, "DELETE FROM deployment")
+    execute(url, f"INSERT INTO deployment (id, bot_id) VALUES (1, {owner or 'NULL'})")  # noqa: S608
+    add_player(url, 3)
+    return {"DATABASE_URL": url}
+
+
+@pytest.mark.parametrize("owner", [TEST_BOT, None])
+async def test_copy_prints_a_command_that_brings_the_real_game_back(bot, owner):
+    source, real_game = source_of(bot, owner), contents(bot.url)
+
+    output = await bot.run("db", "copy", "--replace", bot.url, **source)
+
+    assert contents(bot.url) == contents(source["DATABASE_URL"])
+    variable, _, *undo = shlex.split(re.search(r"To undo this, run `(.*?)`", output)[1])
+    assert variable == "DATABASE_URL=TARGET_URL"
+    await bot.run(*undo, DATABASE_URL=bot.url)
+    assert contents(bot.url) == real_game
+
+
+@on_default_database
+async def test_copy_without_a_backup_folder_saves_the_game_beside_the_target(bot):
+    output = await bot.run(
+        "db", "copy", "--replace", "--json", bot.url, BACKUP_DIR="", **source_of(bot, TEST_BOT)
+    )
+
+    [file] = bot.home.glob(f"before-copy-{bot.id}-*.backup")
+    assert json.JSONDecoder().raw_decode(output)[0]["backup"] == str(file)
+
+
+async def test_copy_changes_nothing_if_the_game_cannot_be_saved(bot):
+    variables, real_game = (
+        source_of(bot, TEST_BOT) | {"BACKUP_DIR": str(bot.folder / "no/disk")},
+        contents(bot.url),
+    )
+
+    assert "nothing was changed" in await bot.run("db", "copy", "--replace", bot.url, code=1, **variables)
+
+    assert contents(bot.url) == real_game
+
+
+@on_default_database
+@pytest.mark.parametrize("case", ["same owner", "no --replace", "outdated source"])
+async def test_copy_saves_nothing_otherwise(bot, case):
+    source = source_of(bot, bot.id if case == "same owner" else TEST_BOT)
+    if case == "outdated source":
+        revision.downgrade(source["DATABASE_URL"], to="0040")
+
+    options = () if case == "no --replace" else ("--replace",)
+    await bot.run("db", "copy", *options, bot.url, code=case != "same owner", **source)
+
+    assert not list(bot.folder.rglob("before-*"))
+
+
+@on_default_database
+async def test_copy_leaves_a_damaged_game_of_another_bot_alone(bot):
+    """Unlike a restore, a copy would not move its files aside."""
+    source = source_of(bot, TEST_BOT)
+    with closing(sqlite3.connect(bot.file)) as database:
+        database.executescript(
+            "CREATE INDEX wrong ON players (id); PRAGMA writable_schema = ON;"
+            "UPDATE sqlite_master SET sql = 'CREATE INDEX wrong ON players (id + 1)' WHERE name = 'wrong'"
+        )
+    real_game = contents(bot.url)
+
+    assert "damaged" in await bot.run("db", "copy", "--replace", bot.url, code=1, **source)
+
+    assert contents(bot.url) == real_game

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from typing import TypeAlias
 
 from psycopg import sql
 from sqlalchemy import URL, Connection
 
-from codemojex.store import revision
+from codemojex.store import deployment, revision
 from codemojex.store.backups import tables
 from codemojex.store.backups.access import (
     raw_connection,
@@ -21,6 +21,7 @@ from codemojex.store.backups.access import (
     translate_driver_errors,
 )
 from codemojex.store.backups.errors import BadBackup
+from codemojex.store.backups.other_owner import OnOtherOwner, check_owner
 from codemojex.store.backups.transfer import Progress, no_progress, transfer
 from codemojex.store.errors import SchemaBehind, SchemaMissing, StoreError
 from codemojex.store.urls import database_url, display_url
@@ -44,12 +45,19 @@ class CopyResult:
 
 
 def copy_database(
-    source_url: str, target_url: str, audit: Audit, *, replace: bool = False, progress: Progress = no_progress
+    source_url: str,
+    target_url: str,
+    audit: Audit,
+    *,
+    replace: bool = False,
+    on_other_owner: OnOtherOwner | None = None,
+    progress: Progress = no_progress,
 ) -> CopyResult:
     """Copy all data to another database. The source is never modified. The target changes only if the copy verifies.
 
     Args:
         replace: overwrite a target that has data.
+        on_other_owner: is called before a game of another bot is overwritten.
 
     Raises:
         StoreError: a database is unavailable or in use, the target has data, or verification failed.
@@ -65,11 +73,13 @@ def copy_database(
     if path:
         require_folder(path)
 
-    with (
-        _open_locked_source(origin) as source,
-        _target_url_in_errors(),
-        transaction(destination, exclusive=True) as target,
-    ):
+    with ExitStack() as stack:
+        source = stack.enter_context(_open_locked_source(origin))
+        owner = deployment.known_owner(source)
+        stack.enter_context(_target_url_in_errors())
+        if replace:
+            check_owner(destination, owner, on_other_owner, keeps_damaged=False)
+        target = stack.enter_context(transaction(destination, exclusive=True))
         if not replace:
             tables.require_empty(target)
         tables.drop_all(target)

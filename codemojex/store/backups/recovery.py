@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime
@@ -13,10 +13,11 @@ from sqlalchemy.exc import DBAPIError
 
 from codemojex.store import deployment, revision
 from codemojex.store.backups import access, pg_archives, sqlite_files, tables
-from codemojex.store.backups.errors import BadBackup, DamagedBackup, InUse, NotABackup
+from codemojex.store.backups.errors import BadBackup, DamagedBackup, NotABackup
+from codemojex.store.backups.other_owner import OnOtherOwner, check_owner
 from codemojex.store.backups.transfer import transfer
 from codemojex.store.deployment import MAX_RECORD_GAP
-from codemojex.store.errors import SchemaAhead, StoreError
+from codemojex.store.errors import SchemaAhead
 from codemojex.store.urls import database_url, display_url
 from codemojex.store.usage import Usage, read_usage
 from codemojex.store.version_table import LAST_SINGLE_COLUMN_REVISION, read_revision
@@ -46,7 +47,7 @@ class _Request:
     target: URL
     file: Path
     replace: bool
-    on_other_owner: Callable[[int, int | None], None] | None
+    on_other_owner: OnOtherOwner | None
     written_at: datetime | None
 
 
@@ -55,15 +56,14 @@ def restore(
     file: Path,
     *,
     replace: bool = False,
-    on_other_owner: Callable[[int, int | None], None] | None = None,
+    on_other_owner: OnOtherOwner | None = None,
     written_at: datetime | None = None,
 ) -> RestoreResult:
     """Replace the database's contents with a backup. A failure or crash leaves them unchanged.
 
     Args:
         replace: overwrite a database that has data or is damaged.
-        on_other_owner: is called with the database's and the backup's owner, before an intact game of another bot is
-            overwritten. If it raises an error, nothing is changed.
+        on_other_owner: is called before an intact game of another bot is overwritten.
         written_at: the restored database counts as last used at this time, unless its own is later.
 
     Raises:
@@ -77,7 +77,8 @@ def restore(
         if path.exists() and path.samefile(file):
             raise BadBackup(f"{file} is the database itself, not a backup of it.")
 
-    header, request = _read_header(file), _Request(target, file, replace, on_other_owner, written_at)
+    header = _read_header(file)
+    request = _Request(target, file, replace, on_other_owner if replace else None, written_at)
     if header == sqlite_files.MAGIC:
         return _restore_sqlite_file(request)
     if header.startswith(b"\x1f\x8b"):
@@ -109,7 +110,7 @@ def _restore_sqlite_file(request: _Request) -> RestoreResult:
             _in_maintenance(backup, backup_revision),
         )
         usage = read_usage(backup, count_up_to=1)
-        _check_owner(request, usage.bot_id)
+        check_owner(target, usage.bot_id, request.on_other_owner, keeps_damaged=True)
         written_at = _later_time(request, usage)
         if path := access.sqlite_path(target):
             replaced_database = sqlite_files.restore(
@@ -135,7 +136,7 @@ def _restore_archive(request: _Request) -> RestoreResult:
     target, file, replace = request.target, request.file, request.replace
     archive_revision, owner = pg_archives.validate(file)
     backup_revision = _known_revision(target, file, archive_revision)
-    _check_owner(request, owner)
+    check_owner(target, owner, request.on_other_owner, keeps_damaged=True)
     with _transaction_with_tables_dropped(target, replace) as (tx, replaced_players):
         pg_archives.load(file, access.raw_connection(tx))
         if _has_only_oldest_tables(tx):
@@ -150,25 +151,6 @@ def _restore_archive(request: _Request) -> RestoreResult:
         return RestoreResult(
             backup_revision, players, replaced_players=replaced_players, maintenance=in_maintenance
         )
-
-
-def _check_owner(request: _Request, backup_owner: int | None) -> None:
-    """Call ``on_other_owner`` if the restore would overwrite an intact game of another bot."""
-    if not request.replace or request.on_other_owner is None or revision.is_missing(request.target):
-        return
-    try:
-        with access.transaction(request.target, exclusive=True) as tx:
-            usage = read_usage(tx, count_up_to=1)
-            if not usage.players or usage.bot_id is None or usage.bot_id == backup_owner:
-                return
-            if tx.dialect.name == "sqlite" and not sqlite_files.is_intact(access.raw_connection(tx)):
-                return  # the restore moves its files aside
-            access.require_no_clients(tx)  # the copy would miss their later writes
-    except InUse:
-        raise
-    except (StoreError, UnicodeDecodeError):
-        return  # a database that cannot be read must not prevent the restore
-    request.on_other_owner(usage.bot_id, backup_owner)
 
 
 def _later_time(request: _Request, backup: Usage) -> datetime | None:
