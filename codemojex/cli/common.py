@@ -13,7 +13,15 @@ import structlog
 import typer
 
 from codemojex.cli import echo
-from codemojex.config.settings import SETTING_NAMES, Settings, misspelt_names, read_settings, unknown_names
+from codemojex.config.advice import EXPANSION_ADVICE
+from codemojex.config.settings import (
+    SETTING_NAMES,
+    Settings,
+    misspelt_names,
+    read_settings,
+    unexpanded_names,
+    unknown_names,
+)
 from codemojex.config.sources import current_file, find_sources, settings_file
 
 log = structlog.get_logger(__name__)
@@ -22,7 +30,7 @@ Json = Annotated[bool, typer.Option("--json", help="Print the result as JSON.")]
 
 
 def load_settings(**overrides: object) -> Settings:
-    """Read the settings, start logging, and warn about settings that are ignored."""
+    """Read the settings, start logging, and warn about settings that are ignored or probably mistaken."""
     from codemojex.telemetry.logs import start_logs
 
     settings = read_settings(**overrides)
@@ -41,6 +49,13 @@ def load_settings(**overrides: object) -> Settings:
             event_key="settings.unknown_in_environment",
             name=misspelt_name.name,
             meant=misspelt_name.suggestion,
+        )
+    for name in unexpanded_names():
+        log.warning(
+            "setting has shell syntax, which is not expanded; using the text as written",
+            event_key="settings.not_expanded",
+            name=name,
+            fix=EXPANSION_ADVICE,
         )
     if folder := settings.overlooked_home:
         log.warning(

@@ -27,7 +27,7 @@ from pydantic import (
     field_validator,
     model_validator,
 )
-from pydantic_core import ErrorDetails, PydanticUseDefault
+from pydantic_core import ErrorDetails, PydanticKnownError, PydanticUseDefault
 from pydantic_settings import BaseSettings, PydanticBaseSettingsSource, SettingsConfigDict
 
 from codemojex.config.env_file import EnvFile, EnvFileError
@@ -40,6 +40,7 @@ from codemojex.config.proxy import (
     standard_variables,
 )
 from codemojex.config.secret_files import FILE_VARIABLES
+from codemojex.config.shell_syntax import has_shell_syntax
 from codemojex.config.sources import current_file, find_sources
 from codemojex.config.sources import settings_file as settings_file
 
@@ -220,7 +221,15 @@ def _check_time_zone(value: str) -> str:
     return value
 
 
+def _refuse_thousands_point(value: object) -> object:
+    """Reject 1.000, which is a thousand in many countries. Reading it as one would delete data too early."""
+    if isinstance(value, str) and re.fullmatch(r"\+?0*[1-9][0-9]{0,2}\.000", value.strip()):
+        raise PydanticKnownError("int_parsing")
+    return value
+
+
 QueueName = Annotated[str, AfterValidator(_check_queue_name)]
+Retention = Annotated[int, BeforeValidator(_refuse_thousands_point)]
 
 
 class Settings(BaseSettings):
@@ -304,12 +313,12 @@ class Settings(BaseSettings):
     acts_per_second: float = Field(1.0, ge=0)
     sweep_seconds: float = Field(5.0, gt=0)
     sweep_after_seconds: float = Field(20.0, gt=0)
-    notices_kept_days: int = Field(0, ge=0, le=36_500)
-    games_kept_days: int = Field(0, ge=0, le=36_500)
-    poison_kept_days: int = Field(0, ge=0, le=36_500)
+    notices_kept_days: Retention = Field(0, ge=0, le=36_500)
+    games_kept_days: Retention = Field(0, ge=0, le=36_500)
+    poison_kept_days: Retention = Field(0, ge=0, le=36_500)
 
     backup_dir: Annotated[Path | None, AfterValidator(_check_optional_folder)] = None
-    backups_kept: int = Field(7, ge=1, le=3_650)
+    backups_kept: Retention = Field(7, ge=1, le=3_650)
 
     operator_chat_id: Annotated[int | None, BeforeValidator(_parse_chat_id)] = None
     ops_listen: Annotated[str | None, AfterValidator(_check_optional_address)] = None
@@ -563,6 +572,17 @@ def misspelt_names(environment: Mapping[str, str] = os.environ) -> list[UnknownN
         ):
             misspellings.append(UnknownName(name, close_matches[0]))
     return misspellings
+
+
+def unexpanded_names() -> list[str]:
+    """Return the settings whose values have text that a shell would have expanded, such as ``$HOME``."""
+    file = current_file()
+    variables = {*map(str.upper, os.environ), *(file.entries if file else ())}
+    return [
+        name
+        for name, source in find_sources(SETTING_NAMES, file).items()
+        if not source.secret_file and has_shell_syntax(source.value, variables)
+    ]
 
 
 def _closest_setting(name: str) -> str | None:
