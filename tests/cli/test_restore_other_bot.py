@@ -143,8 +143,8 @@ async def test_copy_leaves_a_damaged_game_of_another_bot_alone(bot):
     source = source_of(bot, TEST_BOT)
     with closing(sqlite3.connect(bot.file)) as database:
         database.executescript(
-            "CREATE INDEX wrong ON players (id); PRAGMA writable_schema = ON;"
-            "UPDATE sqlite_master SET sql = 'CREATE INDEX wrong ON players (id + 1)' WHERE name = 'wrong'"
+            "CREATE TABLE extra (x); INSERT INTO extra VALUES (NULL); PRAGMA writable_schema = ON;"
+            "UPDATE sqlite_master SET sql = 'CREATE TABLE extra (x NOT NULL)' WHERE name = 'extra'"
         )
     real_game = contents(bot.url)
 
