@@ -125,6 +125,16 @@ async def test_abandoned_file_is_not_offered_if_the_lost_database_was_backed_up_
 
 
 @on_default_database
+async def test_database_that_was_only_set_back_can_still_be_moved(bot, tmp_path):
+    play(bot, 1)
+    bot.record_time(days_ago(3))
+    await start(bot)
+    play(bot, 0)
+
+    assert "db copy" in await bot.run("init", DATABASE_URL=f"sqlite:///{tmp_path}/next")
+
+
+@on_default_database
 async def test_spared_backups_show_that_an_empty_database_is_lost(bot):
     _, newest = play(bot, 2, 1)
     bot.record_time(days_ago(3))

@@ -229,13 +229,17 @@ async def test_backup_is_taken_while_the_queue_server_is_unavailable(start):
 RIGHT, ABANDONED = "postgresql://db.example/game", "postgresql://old.example/game"
 
 
-async def run_on_old_database(start, time, url=ABANDONED, **options):
-    """Spare the backups because the database at ``url`` is a month old, and take a backup of that."""
-    bot = start(database_url=url, **options)
-    folder = BackupFolder(bot.folder, 7)
+def spare_backups(path, now, url):
+    """Spare the backups, because the database at ``url`` is a month old."""
+    folder, source = BackupFolder(path, 7), display_url(database_url(url))
     with folder.lock():
-        catalog, source = folder.load(time()), display_url(database_url(url))
-        folder.spare(catalog, find_mismatch(catalog, source, time() - timedelta(days=30), time()))
+        catalog = folder.load(now)
+        folder.spare(catalog, find_mismatch(catalog, source, now - timedelta(days=30), now))
+
+
+async def run_on_old_database(start, time, url=ABANDONED, **options):
+    bot = start(database_url=url, **options)
+    spare_backups(bot.folder, time(), url)
     time.advance(minutes=1)
     await bot.check()
     time.advance(minutes=1)
@@ -255,18 +259,25 @@ async def test_backup_of_an_abandoned_database_counts_only_while_that_is_configu
     assert (snapshots.count, bot.status.last_file) == (3, bot.files[-1])
 
 
+@pytest.mark.parametrize("is_spared", [False, True])
 async def test_lease_of_an_abandoned_database_does_not_delay_the_next_backup(
-    start, time, snapshots, valkey_url, queue
+    start, time, snapshots, tmp_path, valkey_url, queue, is_spared
 ):
     time.advance(seconds=0.6)  # the lease stores whole seconds
     await start(database_url=RIGHT).check()
     async with await emq.connect(valkey_url) as connector:
-        lease = BackupLease(connector.command, queue)
-        await run_on_old_database(start, time, lease=lease)
+        options = {"database_url": RIGHT, "lease": BackupLease(connector.command, queue)}
+        await run_on_old_database(start, time, lease=options["lease"])
+        if is_spared:
+            spare_backups(tmp_path / "backups", time(), RIGHT)
 
-        await (bot := start(database_url=RIGHT, lease=lease)).check()
+        await (bot := start(**options)).check()
+        assert (snapshots.count, bot.status.last_file) == (3, bot.files[-1])
 
-    assert (snapshots.count, bot.status.last_file) == (3, bot.files[-1])
+        # The lease of the right database's backup applies, even if that backup has been spared.
+        spare_backups(bot.folder, time(), ABANDONED)
+        await start(**options).check()
+        assert snapshots.count == 3
 
 
 @pytest.mark.parametrize("history", ["none", "set back", "return"])
