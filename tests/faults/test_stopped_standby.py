@@ -15,6 +15,7 @@ from codemojex.monitoring.checks.standby import StandbyCheck, require_commits
 from codemojex.store import deployment, postgres, revision
 from codemojex.store.engine import open_store
 from codemojex.store.errors import StoreDown, UncertainCommit
+from tests.support import switchover
 from tests.support.intake import BOT_ID
 from tests.support.switchover import WAITING_FOR_STANDBY, Route, query, replicated
 from tests.support.waiting import until
@@ -108,6 +109,28 @@ async def test_standby_is_named_while_waiting_commits_fill_the_pool(short_folder
 
         pair.new.thaw()
         await waiting_write
+
+
+async def test_standby_is_blamed_while_waiting_commits_fill_the_pooler(short_folder, monkeypatch):
+    """Another commit takes the only server connection, so the setting cannot be read."""
+    monkeypatch.setattr(switchover, "POOLER_SETTINGS", "default_pool_size = 1\n")
+    async with game_on(Route.POOLER, short_folder) as (pair, store):
+        await asyncio.gather(store.transact(write), store.transact(write))  # opens two connections
+        pair.new.freeze()
+        begun = asyncio.Event()
+
+        def write_first(tx):
+            begun.set()
+            write_briefly(tx)
+
+        first_write = asyncio.create_task(store.transact(write_first))
+        await begun.wait()
+        second_write = asyncio.create_task(store.transact(write))
+
+        with pytest.raises(UncertainCommit, match=r"synchronous standby.*the wait for it was cancelled"):
+            await first_write
+        pair.new.thaw()
+        await second_write
 
 
 async def test_wait_that_ends_in_time_is_no_problem(short_folder, monkeypatch):
