@@ -94,9 +94,9 @@ class DeadlineConnection(psycopg.AsyncConnection[Any]):
             raise _StandbyWait(reason)
 
     def _note_standby_wait(self, notice: psycopg.errors.Diagnostic) -> None:
-        # Unlike the wait event in pg_stat_activity, this warning needs no second connection. The server's function
-        # sends another one, with another SQLSTATE, when a shutdown interrupts a wait that may have been normal.
-        if notice.source_function == "SyncRepWaitForLSN" and notice.sqlstate == STANDBY_WAIT_STATE:
+        # Unlike the wait event in pg_stat_activity, this warning needs no second connection. Its SQLSTATE is that of
+        # any warning and its text may be translated, so it is recognized by the server function that sends it.
+        if notice.source_function == "SyncRepWaitForLSN":
             self._is_unconfirmed = True
 
     async def rollback(self) -> None:

@@ -160,21 +160,22 @@ async def test_wait_that_an_operator_cancels_is_not_a_confirmed_commit(short_fol
                 await waiting_write
 
 
-async def test_slow_commit_is_not_blamed_on_a_healthy_standby(short_folder):
+async def test_slow_commit_or_another_warning_is_not_blamed_on_a_healthy_standby(short_folder):
     def commit_slowly(tx):
-        tx.execute(text("INSERT INTO slow DEFAULT VALUES"))
+        tx.execute(text("INSERT INTO slow VALUES (3600)"))
         postgres.limit_commit(tx, 0.3)
 
     async with game_on(Route.POOLER, short_folder) as (pair, store):
         query(
             pair.old,
-            """CREATE TABLE slow ();
+            """CREATE TABLE slow (seconds int);
             CREATE FUNCTION sleep() RETURNS trigger LANGUAGE plpgsql
-            AS 'BEGIN RAISE WARNING ''slow''; PERFORM pg_sleep(3600); END';
+            AS 'BEGIN RAISE WARNING ''slow''; PERFORM pg_sleep(NEW.seconds); RETURN NULL; END';
             CREATE CONSTRAINT TRIGGER sleep AFTER INSERT ON slow INITIALLY DEFERRED
             FOR EACH ROW EXECUTE FUNCTION sleep()""",
         )
 
+        await store.transact(lambda tx: tx.execute(text("INSERT INTO slow VALUES (0)")))
         with pytest.raises(UncertainCommit, match="is not responding"):
             await store.transact(commit_slowly)
 
