@@ -45,9 +45,20 @@ def make_alerter(settings: Settings) -> Alerter | None:
     return Alerter(partial(_send, settings, settings.operator_chat_id), file, collect_secrets(settings))
 
 
+async def prepare_to_send(settings: Settings) -> None:
+    """Load all that `_send` needs, because the installation may have been deleted by the time of an alert."""
+    import codemojex.monitoring.alerts.chat  # noqa: F401
+
+    with contextlib.suppress(BadSettings):
+        async with make_bot(
+            settings
+        ).request:  # loads the certificates and any proxy's library, without connecting
+            pass
+
+
 async def _send(settings: Settings, chat_id: int, text: str) -> bool:
     """Send an alert on a connection of its own, so that it never waits behind the players' messages."""
-    from telegram.error import TelegramError  # slow to load, and a worker needs it only now
+    from telegram.error import TelegramError  # slow to load, and a worker without alerts never needs it
 
     from codemojex.monitoring.alerts.chat import send_text
     from codemojex.net.bot_api import describe_error

@@ -17,7 +17,7 @@ import structlog
 from codemojex.concurrency.runtime import reduced_gc
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.monitoring.alerts.alerter import Alerter
-from codemojex.process.alerts import make_alerter, run_with_alerts
+from codemojex.process.alerts import make_alerter, prepare_to_send, run_with_alerts
 from codemojex.process.connections import Connections, open_connections
 from codemojex.process.queue_guard import open_guarded_connections
 from codemojex.process.right_database import require_database, spare_newer_backups
@@ -27,6 +27,7 @@ from codemojex.process.wiring import App, Overrides
 from codemojex.store import revision
 from codemojex.store.clock import SharedClock
 from codemojex.store.heartbeats import Role
+from emq import scripts
 
 log = structlog.get_logger(__name__)
 
@@ -117,6 +118,9 @@ async def _run_once(
         from codemojex.process.bot import FATAL_ERRORS
 
         fatal_errors += FATAL_ERRORS
+    if alerter is not None:
+        await prepare_to_send(settings)
+    scripts.read_all()
     # SQLite's driver runs in threads, which must not wait the default 5 ms for a busy event loop to release the GIL.
     sys.setswitchinterval(_SWITCH_INTERVAL_S)
     if settings.database_url is None or settings.redis_url is None:

@@ -11,7 +11,7 @@ import math
 import time
 from collections.abc import Awaitable, Sequence
 from dataclasses import dataclass
-from pathlib import Path
+from importlib.resources import files
 from typing import Any
 
 import structlog
@@ -25,7 +25,7 @@ from emq.keys import Script
 log = structlog.get_logger(__name__)
 
 
-_PERMITS_SCRIPT = Script.of("permits", Path(__file__).with_name("permits.lua").read_text("utf-8"))
+_PERMITS_SCRIPT = Script.of("permits", (files(__package__) / "permits.lua").read_text("utf-8"))
 _TIMEOUT_S = 1.0
 # A permit is refused if its wait would exceed this. Drafts and bulk messages have a shorter maximum, so that replies
 # take precedence over them.
