@@ -118,6 +118,7 @@ class Poller:
         last_error: why polling has failed since `last_good_at`; empty if it has not failed.
         standby: another process is polling with this token, and this one waits to take over.
         commits: tracks whether incoming updates can be committed.
+        webhook_changes: how often a poll has failed because another program had set a webhook.
     """
 
     def __init__(self, source: UpdateSource, intake: Intake, handover: Handover | None = None) -> None:
@@ -125,6 +126,7 @@ class Poller:
         self.standby = False
         self.last_error = ""
         self.commits = CommitWatch()
+        self.webhook_changes = 0
         self._polling_since: float | None = None  # when the current uninterrupted run of polling began
         self._conflicts, self._last_conflict_at = 0, float("-inf")
         self._source = source
@@ -244,6 +246,7 @@ class Poller:
 
     async def _remove_webhook(self, error: Conflict) -> None:
         """Delete a webhook that blocks polling, after a backoff in case another deployment keeps setting it."""
+        self.webhook_changes += 1
         self.standby = False
         await self._back_off(error, webhook_is_set=True)
         try:

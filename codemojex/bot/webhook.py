@@ -144,6 +144,7 @@ class Webhook:
         checked_at: when Telegram last confirmed this address, in monotonic seconds; None before the first time.
         last_error: why Telegram rejects the webhook or cannot reach it; empty if it works.
         commits: tracks whether incoming updates can be committed.
+        webhook_changes: how often another program has deleted or replaced the webhook.
     """
 
     def __init__(
@@ -157,13 +158,13 @@ class Webhook:
         self.checked_at: float | None = None
         self.last_error = ""
         self.commits = CommitWatch()
+        self.webhook_changes = 0
         self._bot = bot
         self._handle = handle
         self._address = address
         self._batcher: Batcher[RawUpdate, None] = Batcher(self._commit, _BATCH_SIZE, is_general_outage)
         self._budget = Budget(file_shares().webhook, MAX_BYTES, _BODY_TIMEOUT_S)
         self._in_flight = 0
-        self._lost_registrations = 0
         self._registered_at = 0.0
         self._warned_event_keys: set[str] = set()
         self._stop = asyncio.Event()
@@ -202,14 +203,14 @@ class Webhook:
             return  # `run` is still registering it
         if _endpoint(info.url) != _endpoint(self._address.url):
             self.is_set, self.last_error = False, "it was deleted or replaced"
-            self._lost_registrations += 1
+            self.webhook_changes += 1
             # Two deployments with the same token would replace each other's webhook forever, so the warning is logged
             # less and less often.
-            if should_log(self._lost_registrations):
+            if should_log(self.webhook_changes):
                 log.warning(
                     "webhook was deleted or replaced; registering it again",
                     event_key="webhook.lost",
-                    times=self._lost_registrations,
+                    times=self.webhook_changes,
                 )
             await self._register_with_retry()
             return

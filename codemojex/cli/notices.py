@@ -44,10 +44,11 @@ def drop(
     as_json: Json = False,
 ) -> None:
     """Discard a chat's pending messages."""
+    from codemojex.outbound.failures import DROPPED_BY_OPERATOR
     from codemojex.play.outbox.outbox import drop_chat
     from emq.monitoring.display import format_count
 
-    count = transact(lambda tx, now: drop_chat(tx, chat, "dropped by an operator", now))
+    count = transact(lambda tx, now: drop_chat(tx, chat, DROPPED_BY_OPERATOR, now))
     show_result(
         as_json, f"Dropped {format_count(count, 'message')} for chat {chat}.", chat_id=chat, dropped=count
     )

@@ -28,10 +28,21 @@ MAX_CLOCK_SKEW = timedelta(minutes=10)
 MAX_BYTES = 8 * 1024
 """The maximum size of the ``Authorization`` header. Real headers are shorter than 4 KiB."""
 
+CHECK_AUTHORIZATION = "tma check"
+"""The header with which the `mini app` check tests a proxy. It is refused like any invalid one, but is not counted."""
+
 _MAX_CACHED_LAUNCHES = 10_000  # without the cache, verification took a twelfth of the bot's CPU time
 _MAX_ID = 2**53 - 1  # Telegram's ids have at most 52 bits
 _UNIX_TIME = re.compile("[0-9]{1,11}")
 _UNSTORABLE_CHARS = re.compile("[\0\ud800-\udfff]")
+
+
+class LaunchFromFuture(ApiError):
+    """Telegram signed the launch data at a time that this server has not reached, so the server's clock is slow."""
+
+    def __init__(self, person_id: int) -> None:
+        super().__init__("auth_invalid", "auth_date is in the future; check the server's clock")
+        self.person_id = person_id
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,11 +109,12 @@ class Authenticator:
                 raise ApiError("auth_invalid", "initData is malformed, or was not signed for this bot")
             issued_at = _parse_auth_date(fields.get("auth_date", ""))
             self._confirm_time(issued_at)
+            launch = _parse_launch(fields, issued_at, digest)
             if issued_at > self._clock() + MAX_CLOCK_SKEW:
-                raise ApiError("auth_invalid", "auth_date is in the future; check the server's clock")
+                raise LaunchFromFuture(launch.person.id)
             if len(self._launches) >= _MAX_CACHED_LAUNCHES:
                 self._launches.clear()
-            self._launches[digest] = _parse_launch(fields, issued_at, digest)
+            self._launches[digest] = launch
         return self._launches[digest]
 
 

@@ -6,16 +6,18 @@ import asyncio
 import time
 from collections.abc import Awaitable, Callable
 from email.utils import formatdate
+from functools import partial
 
 import structlog
 from aiohttp import web
 
 from codemojex.concurrency.loop_delay import LoopDelay
 from codemojex.concurrency.outages import OutageLog
+from codemojex.concurrency.retry import should_log
 from codemojex.config.locales import DEFAULT, LANGUAGES
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.miniapp import bodies
-from codemojex.miniapp.auth import Authenticator, Launch
+from codemojex.miniapp.auth import CHECK_AUTHORIZATION, Authenticator, Launch, LaunchFromFuture
 from codemojex.miniapp.bodies import Body, parse_body, read_json
 from codemojex.miniapp.call import Call, Services
 from codemojex.miniapp.door import Door
@@ -27,6 +29,7 @@ from codemojex.miniapp.stats import NO_ROUTE, STATIC_ROUTE
 from codemojex.net.http_listener import Budget, HttpListener, Refusal
 from codemojex.play.actions.types import language_for
 from codemojex.store.errors import StoreDown
+from codemojex.telemetry.outcomes import Cause, Outcome
 from codemojex.texts.language import Language, language
 
 log = structlog.get_logger(__name__)
@@ -51,6 +54,11 @@ _REASON_BY_STATUS = {
     431: "headers_too_large",
     503: "server_full",
 }
+_ENTRANCE = next(route for route in ROUTES if route.is_entrance)
+_SLOW_CLOCK = Cause(
+    "their launch data is dated in the future, so the clock is over ten minutes slow",
+    "correct the clock of the database's machine, and run NTP there",
+)
 
 
 class MiniAppServer:
@@ -88,6 +96,7 @@ class MiniAppServer:
             errors=StoreDown,
             count_field="requests",
         )
+        self._future_launches = 0
         self._stop = asyncio.Event()
 
     async def listen(self, host: str, port: int) -> None:
@@ -123,6 +132,8 @@ class MiniAppServer:
 
     async def _respond(self, request: web.BaseRequest) -> web.StreamResponse:
         path = self._relative_path(request.path)
+        if path == _ENTRANCE.path and request.headers.get("Authorization") == CHECK_AUTHORIZATION:
+            return error_response(ApiError("auth_invalid"), language(DEFAULT))
         route, response = (
             await self._serve_api(request, path)
             if path.startswith("api/")
@@ -170,6 +181,8 @@ class MiniAppServer:
             if len(in_flight) >= MAX_IN_FLIGHT:
                 raise ApiError("unavailable", "too many concurrent requests")
         except (ApiError, GameRefused, Refusal) as error:
+            if isinstance(error, LaunchFromFuture):
+                self._report_slow_clock(error.person_id)
             return NO_ROUTE if route is None else route.name, self._error_response(
                 error, _response_language(request, launch)
             )
@@ -181,16 +194,17 @@ class MiniAppServer:
                 Call(self.services, request, launch, actor, response_language, params, content)
             )
 
+        respond = partial(self._call_with_error_handling, handle, route, launch.person.id, response_language)
         if route.streams:
             try:
-                response = await self._call_with_error_handling(handle, response_language)
+                response = await respond()
             finally:
                 self.door.remember(launch.person.id)
             if not response.prepared and request.writer.output_size and request.transport is not None:
                 request.transport.close()  # the stream has begun, so it is too late for an error response
             return route.name, response
         # Run the handler in its own task, so that neither a disconnection nor the timeout interrupts a write.
-        task = asyncio.create_task(self._call_with_error_handling(handle, response_language))
+        task = asyncio.create_task(respond())
         in_flight.add(task)
         task.add_done_callback(in_flight.discard)
         await asyncio.wait([task], timeout=TIMEOUT_S)
@@ -220,18 +234,48 @@ class MiniAppServer:
         return max(self.services.runner.waited_s, self.services.hub.waited_s, self._loop_delay.waited_s)
 
     async def _call_with_error_handling(
-        self, handle: Callable[[], Awaitable[web.StreamResponse]], response_language: Language
+        self,
+        handle: Callable[[], Awaitable[web.StreamResponse]],
+        route: Route,
+        player_id: int,
+        response_language: Language,
     ) -> web.StreamResponse:
-        """Call ``handle``, and turn whatever it raises into an error response."""
+        """Call ``handle``, and turn whatever it raises into an error response.
+
+        Only a success or a bug is recorded as an outcome. A visitor can cause a refusal at will, and an outage of the
+        database has its own check.
+        """
+        if route.streams:  # a stream that works does not return
+            self._record_outcome(route, player_id)
         try:
             with self._outages:
-                return await handle()
+                response = await handle()
+                self._record_outcome(route, player_id)
+                return response
         except (ApiError, GuessRefused, GameRefused) as error:
             return self._error_response(error, response_language)
-        except Exception:
+        except Exception as error:
             log.exception("Mini App request failed", event_key="miniapp.request_failed")
+            detail = f"the Mini App answers `{route.name}` with HTTP 500, after {type(error).__name__}"
+            fix = (
+                "read the traceback of `miniapp.request_failed` in the bot's log; after an upgrade, roll back"
+            )
+            self._record_outcome(route, player_id, Cause(detail, fix))
             return self._error_response(ApiError("internal_error"), response_language)
         return self._error_response(ApiError("unavailable", "the database is unavailable"), response_language)
+
+    def _report_slow_clock(self, player_id: int) -> None:
+        self._record_outcome(_ENTRANCE, player_id, _SLOW_CLOCK)
+        self._future_launches += 1
+        if should_log(self._future_launches):
+            log.warning(
+                "refused launch data that is dated in the future; check the server's clock",
+                event_key="miniapp.clock_slow",
+                times=self._future_launches,
+            )
+
+    def _record_outcome(self, route: Route, player_id: int, cause: Cause | None = None) -> None:
+        self.stats.record_outcome(route.name, Outcome(player_id, self.services.runner.rules.clock(), cause))
 
     def _error_response(self, error: Rejection | Refusal, response_language: Language) -> web.Response:
         if isinstance(error, Refusal):

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 
 from codemojex.telemetry.histogram import Histogram
+from codemojex.telemetry.outcomes import PEOPLE_JUDGED, Outcome
 
 STATIC_ROUTE = "static"
 NO_ROUTE = "none"
@@ -24,6 +25,7 @@ class MiniAppStats:
         admission: seconds from the arrival of a guess to its commit.
         streams: the event streams that are open now.
         events: the number of snapshots sent on event streams.
+        outcomes: for each route, the latest outcome of each of the last few people, by their id.
     """
 
     responses: Counter[tuple[str, int]] = field(default_factory=Counter)
@@ -33,3 +35,12 @@ class MiniAppStats:
     admission: Histogram = field(default_factory=Histogram)
     streams: int = 0
     events: int = 0
+    outcomes: defaultdict[str, dict[int, Outcome]] = field(default_factory=lambda: defaultdict(dict))
+
+    def record_outcome(self, route: str, outcome: Outcome) -> None:
+        """Keep a person's latest outcome on a route, and forget the person whose outcome is the oldest."""
+        sample = self.outcomes[route]
+        sample.pop(outcome.person_id, None)
+        sample[outcome.person_id] = outcome
+        if len(sample) > PEOPLE_JUDGED:
+            del sample[next(iter(sample))]

@@ -18,6 +18,7 @@ from sqlalchemy import Connection
 import emq
 from codemojex.config.settings import Settings
 from codemojex.monitoring.checks.machine import MachineChecks
+from codemojex.monitoring.checks.outcomes import check_outcomes
 from codemojex.monitoring.checks.progress import role_finding
 from codemojex.monitoring.findings import EarlyWarning, Finding
 from codemojex.monitoring.health import Health
@@ -26,6 +27,7 @@ from codemojex.monitoring.probe import Probe, explain_error
 from codemojex.monitoring.queries import reports
 from codemojex.monitoring.queries.reports import GuessTimes, OpenGame, PoisonedUpdate, Step, WaitingChat
 from codemojex.monitoring.queues import read_status, work_findings
+from codemojex.outbound.failures import DROPPED_BY_OPERATOR
 from codemojex.play.admission.updates import replay
 from codemojex.play.lifecycle.votes import end
 from codemojex.play.outbox.outbox import drop_chat
@@ -155,8 +157,16 @@ class GamePages:
         )
         bot_is_running = any(status.role is Role.BOT and status.live for status in snapshot.health.roles)
         checks = await self._checks.refresh(bot_is_running=bot_is_running)
+        checks += await check_outcomes(self._store, self._guess_lanes(), snapshot.health.now)
         work = await self._check_work(snapshot.health)
         return Page("Health", health(snapshot, self._history, self._queue_depths(), process, checks, work))
+
+    def _guess_lanes(self) -> GuessLanes | None:
+        """Return None during an outage of the queue server."""
+        conn, settings = self._history.conn, self._settings
+        if conn is None or self._history.error:
+            return None
+        return GuessLanes(conn, settings.guess_queue, settings.guess_shards)
 
     async def _read_status(self) -> Status | None:
         """Return None during an outage of the queue server, which has its own banner."""
@@ -188,9 +198,7 @@ class GamePages:
             update_count = await self._store.transact(replay)
             return f"{format_count(update_count, 'update')} will be replayed when a bot next starts."
         chat, now = int(request.one("chat")), (await SharedClock.of(self._store))()
-        dropped_count = await self._store.transact(
-            lambda tx: drop_chat(tx, chat, "dropped by an operator", now)
-        )
+        dropped_count = await self._store.transact(lambda tx: drop_chat(tx, chat, DROPPED_BY_OPERATOR, now))
         return f"Discarded {format_count(dropped_count, 'pending message')} for chat {chat}."
 
     async def _games(self, request: Request) -> Answer:

@@ -5,8 +5,17 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+from codemojex.telemetry.outcomes import Shortfall
+
 OFF = "off"
 """What a check reports when the feature that it tests is not configured."""
+
+# The checks of outcomes, in the order in which a guess passes them.
+DIVERTED_UPDATES = "diverted updates"
+FAILED_UPDATES = "failed updates"
+UNSCORED_GUESSES = "unscored guesses"
+MISSING_REPLIES = "missing replies"
+FAILED_APP_REQUESTS = "failed app requests"
 
 
 class Level(StrEnum):
@@ -45,6 +54,15 @@ class EarlyWarning(Finding):
         return cls(what, Level.NOTE, seen, cure)
 
 
+def shortfall_finding(what: str, shortfall: Shortfall | None) -> Finding:
+    """Return the finding of the check named ``what``, which fails if people were not served."""
+    if shortfall is None:
+        return Finding(what, Level.OK, "none")
+    unserved, judged, cause = shortfall
+    seen = f"{unserved} of the last {judged} people were not served: {cause.detail}"
+    return Finding(what, Level.FAILED, seen, cause.fix)
+
+
 # The checks whose failure makes each check fail too, directly or indirectly. Causes come first.
 CAUSES: dict[str, tuple[str, ...]] = {
     "disk": (),
@@ -63,4 +81,9 @@ CAUSES: dict[str, tuple[str, ...]] = {
     "notifications": ("disk", "database", "queue", "notifier"),
     "guesses": ("disk", "database", "queue", "worker", "scoring"),
     "messages": ("disk", "database", "queue", "worker", "notifier", "scoring", "notifications"),
+    "outcomes": ("disk", "database", "queue"),
+    FAILED_UPDATES: ("disk", "database"),
+    UNSCORED_GUESSES: ("disk", "database", "queue", "worker", "scoring"),
+    MISSING_REPLIES: ("disk", "database", "notifier"),
+    FAILED_APP_REQUESTS: ("disk", "database"),
 }

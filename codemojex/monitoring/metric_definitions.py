@@ -68,8 +68,8 @@ PROCESS_METRICS = {
         "Free disk space for SQLite (`database`) and embedded Valkey (`queue`).", "part"
     ),
     "codemojex_check_failing": _gauge(
-        "1 while a check fails or warns: `disk`, `backup disk`, `backups`, `old database`, and in a bot also "
-        "`webhook`, `mini app` and `certificate`.",
+        "1 while a check fails or warns: `disk`, `backup disk`, `backups`, `old database`, the checks of outcomes, "
+        "and in a bot also `webhook`, `mini app` and `certificate`.",
         "check",
     ),
     "codemojex_backup_age_seconds": _gauge("Age of the last good daily backup; absent if there is none."),

@@ -15,6 +15,7 @@ from prometheus_client.registry import Collector
 
 import emq
 from codemojex.monitoring.checks.machine import MachineChecks
+from codemojex.monitoring.findings import Finding
 from codemojex.monitoring.health import Health
 from codemojex.monitoring.metric_definitions import DEFINITIONS
 from codemojex.monitoring.parts import BotParts, Parts
@@ -53,7 +54,7 @@ def collect_process_metrics(parts: Parts, states: Sequence[PartState]) -> Iterat
     free_bytes = dict(_free_disk_bytes(parts.folders))
     yield _metric("codemojex_disk_free_bytes", free_bytes)
     if parts.checks is not None:
-        yield from _check_metrics(parts.checks)
+        yield from _check_metrics(parts.checks, parts.outcomes)
     if parts.bot is not None:
         yield from _update_source_metrics(parts.bot, parts.clock())
         yield from _intake_metrics(parts.bot, parts.miniapp)
@@ -120,9 +121,10 @@ def _free_disk_bytes(folders: Mapping[str, Path]) -> Iterator[tuple[str, float]]
                 yield part, free_bytes
 
 
-def _check_metrics(checks: MachineChecks) -> Iterator[Metric]:
+def _check_metrics(checks: MachineChecks, outcomes: Sequence[Finding]) -> Iterator[Metric]:
     now, backup_at, expires_at = datetime.now(UTC), checks.last_backup_at, checks.certificate_expires_at
-    yield _metric("codemojex_check_failing", {each.what: float(each.is_problem) for each in checks.findings})
+    findings = [*checks.findings, *outcomes]
+    yield _metric("codemojex_check_failing", {each.what: float(each.is_problem) for each in findings})
     yield _metric("codemojex_backup_age_seconds", {"": _age_s(backup_at, now)} if backup_at else {})
     yield _metric("codemojex_certificate_expiry_seconds", {"": _age_s(now, expires_at)} if expires_at else {})
 

@@ -12,10 +12,12 @@ from codemojex.config.settings import Settings
 from codemojex.monitoring import readiness
 from codemojex.monitoring.alerts.alerter import Alerter
 from codemojex.monitoring.alerts.copies import Copy, DatabaseCopy, QueueCopy
+from codemojex.monitoring.checks.bot_findings import BotFindings
 from codemojex.monitoring.checks.data import data_findings
 from codemojex.monitoring.checks.machine import MachineChecks
+from codemojex.monitoring.checks.outcomes import check_outcomes
 from codemojex.monitoring.checks.progress import check_oldest_guesses, role_finding
-from codemojex.monitoring.findings import Finding, Level
+from codemojex.monitoring.findings import EarlyWarning, Finding, Level
 from codemojex.monitoring.parts import Parts
 from codemojex.monitoring.probe import Probe, explain_error
 from codemojex.monitoring.queues import read_status, work_findings
@@ -46,6 +48,13 @@ def _server_finding(name: str, error: str) -> Finding:
     )
 
 
+def _outcomes_finding(error: str) -> Finding:
+    """Report whether outcomes could be checked, because an outage would otherwise go unnoticed."""
+    if error:
+        return EarlyWarning.of("outcomes", f"cannot be checked: {error}", "run `codemojex doctor`")
+    return Finding("outcomes", Level.OK, "checked")
+
+
 class Monitor:
     """Runs the checks periodically, and passes their findings to the alerter.
 
@@ -66,6 +75,8 @@ class Monitor:
         )
         self._queue = Probe(lambda: parts.queue.command("PING"), explain_error, _SERVER_TIMEOUT_S)
         self._status = Probe(lambda: read_status(parts.queue, settings), explain_error, _SERVER_TIMEOUT_S)
+        self._outcomes = Probe(self._check_outcomes, explain_error, _SERVER_TIMEOUT_S)
+        self._bot_findings = BotFindings(parts.store, parts.bot.entry if parts.bot else None, parts.miniapp)
         self._queue_copy = QueueCopy(parts.queue, settings.bot_id)
         self._logged_problems: set[str] = set()
         self._stop = asyncio.Event()
@@ -83,7 +94,8 @@ class Monitor:
         finally:
             loop_task.cancel()
             stop_task.cancel()
-            closing = self.checks.close(), self._database.close(), self._queue.close(), self._status.close()
+            probes = self.checks, self._database, self._queue, self._status, self._outcomes
+            closing = (probe.close() for probe in probes)
             await asyncio.gather(loop_task, stop_task, *closing, return_exceptions=True)
 
     def stop(self) -> None:
@@ -92,20 +104,22 @@ class Monitor:
 
     async def check(self) -> list[Finding]:
         """Run one round of checks, send the alerts that are due, and return the findings."""
-        if self._alerter is None:
-            findings = await self.checks.refresh()
-            self._log_changes(findings)
-            return findings
-        findings, *_ = await asyncio.gather(
-            self.checks.refresh(), self._database.refresh(), self._queue.refresh(), self._status.refresh()
+        servers = () if self._alerter is None else (self._database, self._queue, self._status)
+        await asyncio.gather(
+            self.checks.refresh(), self._outcomes.refresh(), *(probe.refresh() for probe in servers)
         )
+        self._parts.outcomes = self._outcomes.result or ()
+        findings = [*self.checks.findings, *self._parts.outcomes]
         self._log_changes(findings)
+        if self._alerter is None:
+            return findings
         queue = readiness.queue_readiness(
             readiness.server_readiness("queue", self._queue.error, None), (), self._parts.bursts.failing_s()
         )
         findings += [
             _server_finding("database", self._database.error),
             _server_finding("queue", queue.reason),
+            _outcomes_finding(self._outcomes.error),
         ]
         copies: list[Copy] = [] if self._database.error else [DatabaseCopy(self._parts.store)]
         copies += [] if self._queue.error else [self._queue_copy]
@@ -122,6 +136,11 @@ class Monitor:
         while not self._stop.is_set():
             has_problem = any(finding.is_problem for finding in await self.check())
             await sleep_unless_stopped(self._stop, INTERVAL_S if has_problem else HEALTHY_INTERVAL_S)
+
+    async def _check_outcomes(self) -> list[Finding]:
+        parts, now = self._parts, self._parts.clock()
+        await self._bot_findings.publish(now)
+        return await check_outcomes(parts.store, parts.guess_lanes, now)
 
     def _check_database(self, tx: Connection) -> list[Finding]:
         """Check that the database accepts writes, and return the findings about roles, backlog and data."""

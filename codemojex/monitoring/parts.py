@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from pathlib import Path
@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 import emq
 from codemojex.coach.worker import CoachWorker
 from codemojex.monitoring.checks.machine import MachineChecks
+from codemojex.monitoring.findings import Finding
 from codemojex.scoring.bursts import Bursts
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
@@ -69,6 +70,7 @@ class Parts:
         clock: the clock used for timestamps in the database.
         folders: the local data folders of the ``database`` and the ``queue``, if they are embedded.
         bot, miniapp, outbound, worker, coach, checks: each is None if the process does not run that component.
+        outcomes: the latest findings of `check_outcomes`.
         restarts: how often each part has been restarted after a crash.
     """
 
@@ -86,5 +88,6 @@ class Parts:
     coach: CoachWorker | None = None
     sweeper: Sweeper | None = None
     checks: MachineChecks | None = None
+    outcomes: Sequence[Finding] = ()
     restarts: Mapping[str, int] = field(default_factory=dict)
     folders: Mapping[str, Path] = field(default_factory=dict)

@@ -19,6 +19,7 @@ from datetime import datetime, timedelta
 from sqlalchemy import Connection
 
 from codemojex.concurrency.batcher import Batcher
+from codemojex.outbound.failures import UNREACHABLE
 from codemojex.outbound.messages import (
     NOT_STARTED,
     Blocked,
@@ -52,8 +53,6 @@ from codemojex.store.engine import Store, StoreDown, is_general_outage
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 from emq import mint
-
-UNREACHABLE = "unreachable"
 
 # Maps a stored language code to the texts in that language.
 TextsByLanguage = Callable[[str], Texts]

@@ -46,6 +46,7 @@ from codemojex.net.bot_api import (
     wait_s,
 )
 from codemojex.outbound.claims import Outbox
+from codemojex.outbound.failures import TARGET_MISSING_ERRORS, TOPIC_UNAVAILABLE_ERRORS
 from codemojex.outbound.limits.throttle import Throttle
 from codemojex.outbound.messages import (
     NOT_STARTED,
@@ -198,14 +199,7 @@ async def remove_old_cards(bot: Bot, chat_id: int, message_ids: list[int], *, re
             await remove_old_card(bot, chat_id, message_id, read_timeout=read_timeout)
 
 
-_TOPIC_UNAVAILABLE_ERRORS = ("topic_closed", "topic_deleted", "topic_id_invalid", "message thread not found")
 _MEDIA_FORBIDDEN_ERRORS = ("rights to send photos", "send_photos_forbidden", "send_media_forbidden")
-_TARGET_MISSING_ERRORS = (
-    *_TOPIC_UNAVAILABLE_ERRORS,  # the card is then sent again outside the topic
-    "message to edit not found",
-    "message can't be edited",
-    "message_id_invalid",
-)
 
 
 class TokenRefused(InvalidToken):
@@ -266,7 +260,7 @@ async def _deliver(bot: Bot, message: Outgoing, timeout_s: float, uploads: Uploa
             ):
                 message = message._replace(picture=None)
             elif _can_send_outside_topic(message) and any(
-                phrase in description for phrase in _TOPIC_UNAVAILABLE_ERRORS
+                phrase in description for phrase in TOPIC_UNAVAILABLE_ERRORS
             ):
                 message = message._replace(thread_id=0, reply_to=None)
             else:
@@ -295,7 +289,7 @@ def _classify_bad_request(error: BadRequest, message: Outgoing) -> SendOutcome:
     if "message is not modified" in description:
         return Sent(message.edits)
     if (message.edits is not None or message.topic_only) and any(
-        phrase in description for phrase in _TARGET_MISSING_ERRORS
+        phrase in description for phrase in TARGET_MISSING_ERRORS
     ):
         return Vanished(error.message)
     # For a user who has never started the bot, Telegram answers either this or 403 "bot can't initiate conversation".

@@ -83,6 +83,14 @@ groups:
         annotations:
           summary: MINIAPP_URL does not serve the Mini App
           description: "Run `codemojex doctor`, then check the proxy and its certificate."
+      - alert: PlayersUnserved
+        expr: max by (check) (codemojex_check_failing{check=~"diverted updates|failed updates|unscored guesses|missing replies|failed app requests"}) == 1
+        for: 2m
+        labels:
+          severity: page
+        annotations:
+          summary: Most of the latest players are not served
+          description: "Run `codemojex doctor`, which gives the cause and the fix under `{{ $labels.check }}`."
       - alert: MessagesLate
         expr: histogram_quantile(0.9, sum by (le) (rate(codemojex_message_age_seconds_bucket[5m]))) > 10
         for: 5m

@@ -10,8 +10,10 @@ import contextlib
 import json
 import os
 import shutil
+import sqlite3
 import subprocess
 import sys
+import time
 from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -28,7 +30,7 @@ from tests.monitoring.makers import write_backup
 from tests.support.proxy import FaultProxy
 from tests.support.requirements import missing, require_program
 from tests.support.waiting import until
-from tests.system.deployment import TOKEN, Deployment, SimulatedUser
+from tests.system.deployment import GUESSES, TOKEN, Deployment, SimulatedUser
 
 pytestmark = [pytest.mark.usefixtures("at_length"), pytest.mark.timeout(600)]
 
@@ -226,6 +228,51 @@ async def test_dead_worker(operator):
     await operator.start("bot")
     await operator.start("worker")
     await operator.receives("🔴 worker", "✅ worker")
+    assert await operator.failures() == {}
+
+
+@pytest.mark.timeout(900)
+@pytest.mark.parametrize(
+    ("status", "check", "cause"),
+    [
+        (None, "failed updates", "IntegrityError"),
+        (400, "missing replies", "not found"),
+        (429, "missing replies", "429"),
+    ],
+    ids=["a constraint refuses guesses", "sends get 400", "sends get 429"],
+)
+async def test_players_are_not_served_while_every_role_runs(operator, short_folder, status, check, cause):
+    deployment = operator.deployment
+    await operator.start("up")
+    players = [await deployment.person(name) for name in ("Ada", "Bo", "Cy")]
+
+    async def all_send(words: str) -> None:
+        for player in players:
+            await player.send(words)
+
+    def execute(statement: str) -> None:
+        with contextlib.closing(sqlite3.connect(short_folder / "home/codemojex.sqlite3", 30)) as database:
+            database.execute(statement)
+
+    await all_send("/new normal classic")
+    for player in players:
+        await until(player.inbox, f"{player.name} has a board")
+        if status:
+            fault = {"kind": "refuse", "chat_id": player.id, "status": status, "times": 10**6}
+            await deployment.control("POST", "faults", fault)
+    if not status:
+        execute("CREATE TRIGGER fault BEFORE INSERT ON guesses BEGIN SELECT RAISE(ABORT, ''); END")
+    await all_send(GUESSES[1])
+
+    started_at = time.monotonic()
+    alert = await operator.chat.wait_for_message(f"🔴 {check}", within_s=360)
+    print(f"After {time.monotonic() - started_at:.0f} s: {alert}")
+    assert (cause in alert, cause in (await operator.failures())[check]) == (True, True)
+
+    await deployment.control("DELETE", "faults")
+    execute("DROP TRIGGER IF EXISTS fault")
+    await all_send(GUESSES[2])
+    await operator.chat.wait_for_message(f"✅ {check}", within_s=WITHIN_S)
     assert await operator.failures() == {}
 
 

@@ -8,6 +8,7 @@ import pytest
 from sqlalchemy import make_url
 
 from codemojex.monitoring import console
+from codemojex.monitoring.queries import outcomes
 from codemojex.play.views import leaderboards, points
 from codemojex.testing.servers import postgres_database
 from tests.growth import planners
@@ -25,6 +26,7 @@ def small_limits(monkeypatch):
     for module in (leaderboards, points):
         monkeypatch.setattr(module, "MAX_RANK", 15)
     monkeypatch.setattr(console, "_MAX_CHART_GUESSES", 100)
+    monkeypatch.setattr(outcomes, "_WINDOW_ROWS", 2)
 
 
 async def check_growth(urls, queue_url, prepare=None):

@@ -19,7 +19,15 @@ from sqlalchemy import text
 import emq
 from codemojex.bot.router import UpdateOutcome
 from codemojex.monitoring import health
-from codemojex.monitoring.findings import Finding, Level
+from codemojex.monitoring.findings import (
+    DIVERTED_UPDATES,
+    FAILED_APP_REQUESTS,
+    FAILED_UPDATES,
+    MISSING_REPLIES,
+    UNSCORED_GUESSES,
+    Finding,
+    Level,
+)
 from codemojex.monitoring.queries.backlog import Backlog
 from codemojex.store import heartbeats
 from codemojex.store.deployment import set_maintenance
@@ -123,6 +131,13 @@ def _checks(failing: str = "") -> SimpleNamespace:
     return SimpleNamespace(findings=findings, last_backup_at=now - day, certificate_expires_at=now + day)
 
 
+_OUTCOME_CHECKS = (DIVERTED_UPDATES, FAILED_UPDATES, UNSCORED_GUESSES, MISSING_REPLIES, FAILED_APP_REQUESTS)
+
+
+def _outcomes(failing: str = "") -> list[Finding]:
+    return [Finding(name, Level.FAILED if name == failing else Level.OK, "") for name in _OUTCOME_CHECKS]
+
+
 ALERT_TRIGGERS: dict[str, Trigger] = {
     "RoleDown": partial(_heartbeats, seen_s=60),
     "NobodyTakesUpdates": _set("bot.entry.standby", True),
@@ -134,6 +149,7 @@ ALERT_TRIGGERS: dict[str, Trigger] = {
     "BackupsFailing": _set("checks", _checks("backups")),
     "WebhookFailing": _set("checks", _checks("webhook")),
     "MiniAppUnreachable": _set("checks", _checks("mini app")),
+    "PlayersUnserved": _set("outcomes", _outcomes(MISSING_REPLIES)),
     "CertificateExpiring": _set("checks", _checks("certificate")),
     "MiniAppFailing": _miniapp_error("internal_error"),
     "MiniAppFull": _set("miniapp.services.hub.capacity", 1),
@@ -198,6 +214,7 @@ METRIC_TRIGGERS: dict[tuple[str, ...], Trigger] = {
     ("codemojex_burst_held",): _set("bursts.held", lambda: lambda: 1),
     ("codemojex_chats_waiting",): _set("outbound.notifier.waiting", lambda: lambda: 1),
     ("codemojex_check_failing", "old database"): _set("checks", _checks("old database")),
+    **{("codemojex_check_failing", name): _set("outcomes", _outcomes(name)) for name in _OUTCOME_CHECKS},
     ("codemojex_database_repeats_total",): _set("store.counts.repeated", 1),
     ("codemojex_games_settled_total",): _set("worker.counts.settled", 1),
     ("codemojex_guesses_enqueued_total", "duplicate"): _set("bursts.counts.duplicate", 1),
@@ -293,7 +310,7 @@ async def test_every_alert_fires_on_its_failure_and_every_metric_can_be_nonzero(
         async with running_game(Setup(miniapp=True, settings={"sweep_seconds": NEVER_S}), servers) as game:
             # No alert fires during normal play.
             game.app.watched.restarts = {"notifier": 0}
-            game.app.watched.checks = _checks()
+            game.app.watched.checks, game.app.watched.outcomes = _checks(), _outcomes()
             game.app.watched.bot.record.pending = 0  # the first check may not have finished yet
             await (await game.person("Bo")).open_app()
             game.app.watched.miniapp.stats.responses["static", 200] += 1  # `open_app` loads no files

@@ -69,7 +69,10 @@ async def test_a_failed_connection_is_a_problem_only_on_a_machine_that_has_conne
     async def answer(request: web.BaseRequest) -> web.Response:
         policy = {"Content-Security-Policy": "frame-ancestors https://web.telegram.org"}
         proof = prove(TOKEN, request.headers.get(CHALLENGE_HEADER, ""))
-        return web.Response(headers={PROOF_HEADER: proof, **policy})
+        headers = {PROOF_HEADER: proof, **policy}
+        return web.json_response(
+            {"error": {"reason": "auth_invalid"}}, headers=headers, content_type="text/javascript"
+        )
 
     async def levels(checks: PublicChecks) -> set[Level]:
         findings = await run(checks)

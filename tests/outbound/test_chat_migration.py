@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from codemojex.local.telegram.groups import Group
-from codemojex.outbound.claims import UNREACHABLE
+from codemojex.outbound.failures import UNREACHABLE
 from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.messages import Blocked
 from codemojex.outbound.options import NotifierOptions

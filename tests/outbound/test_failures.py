@@ -13,7 +13,7 @@ from structlog.testing import capture_logs
 
 from codemojex.local.telegram.rate_limits import MAX_HOLD_S
 from codemojex.outbound import claims
-from codemojex.outbound.claims import UNREACHABLE
+from codemojex.outbound.failures import UNREACHABLE
 from codemojex.outbound.notifier import RESEND_DELAY_S
 from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.send import TokenRefused

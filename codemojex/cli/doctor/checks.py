@@ -34,12 +34,14 @@ from codemojex.config.settings import (
 )
 from codemojex.game.calendar import local_day
 from codemojex.monitoring.alerts.chat import check_chat
+from codemojex.monitoring.checks.outcomes import check_outcomes
 from codemojex.monitoring.queues import read_status, work_findings
 from codemojex.net.bot_api import describe_error
 from codemojex.process import connections
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store import deployment, indexes, revision
+from codemojex.store.clock import SharedClock
 from codemojex.store.engine import DEFAULT_POOL_SIZE
 from codemojex.store.errors import StoreError
 from codemojex.store.integrity import read_every_table
@@ -76,7 +78,7 @@ async def examine(
         check_processes,
         partial(_check_queues, earlier=findings if check_processes else None),
         _check_telegram,
-        check_miniapp,
+        partial(check_miniapp, is_preflight=check_processes is None),
         check_public_addresses,
         partial(check_data, full=full),
         _check_daily_date,
@@ -168,11 +170,21 @@ async def _check_queues(settings: Settings, earlier: Sequence[Finding] | None) -
             if earlier is not None:
                 work = work_findings(await read_status(conn, settings), settings, earlier)
                 findings += [finding for finding in work if finding.is_problem]
+                findings += await _check_outcomes(settings, lanes)
             findings += await _check_paused_players(lanes)
             findings += await _check_eviction_policy(conn)
             return findings
     except (BadSettings, emq.EmqError) as error:
         return [Finding("queue", Level.FAILED, str(error))]
+
+
+async def _check_outcomes(settings: Settings, lanes: GuessLanes) -> list[Finding]:
+    try:
+        async with connections.open_database(settings) as store:
+            findings = await check_outcomes(store, lanes, (await SharedClock.of(store))())
+    except StoreError:
+        return []  # the database check reports the error
+    return [finding for finding in findings if finding.level is not Level.OK]
 
 
 async def _queue_finding(queue: emq.Queue) -> Finding:

@@ -44,8 +44,12 @@ def main_app_findings(settings: Settings, is_registered: bool | None) -> list[Fi
     ]
 
 
-async def check_miniapp(settings: Settings) -> list[Finding]:
-    """Open the app as a player would: load the page, then an event stream."""
+async def check_miniapp(settings: Settings, *, is_preflight: bool = False) -> list[Finding]:
+    """Open the app as a player would: load the page, a script and then an event stream.
+
+    Args:
+        is_preflight: skip the script, so that a fault of the running bot cannot block its replacement.
+    """
     url = settings.miniapp_url
     if url is None:
         listen_is_set = settings.miniapp_listen != Settings.model_fields["miniapp_listen"].default
@@ -63,14 +67,18 @@ async def check_miniapp(settings: Settings) -> list[Finding]:
             )
         ]
     async with https.open_session() as http:
-        problem = await _check_page(http, url, settings) or await _check_stream(http, url, settings)
+        problem = await _check_page(http, url, settings, is_preflight) or await _check_stream(
+            http, url, settings
+        )
     return [problem or Finding(_CHECK_NAME, Level.OK, f"served at {url}")]
 
 
-async def _check_page(http: aiohttp.ClientSession, url: str, settings: Settings) -> Finding | None:
-    from codemojex.monitoring.checks.miniapp import request_page  # loads the Mini App
+async def _check_page(
+    http: aiohttp.ClientSession, url: str, settings: Settings, is_preflight: bool
+) -> Finding | None:
+    from codemojex.monitoring.checks.miniapp import request_app  # loads the Mini App
 
-    failure = await request_page(http, url, settings)
+    failure = await request_app(http, url, settings, only_page=is_preflight)
     if failure is None:
         return None
     if failure.needs_bot and not await is_bot_running(settings):

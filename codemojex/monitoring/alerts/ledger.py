@@ -13,11 +13,24 @@ from typing import Any
 
 from pydantic import TypeAdapter, ValidationError
 
-from codemojex.monitoring.findings import CAUSES, Finding, Level
+from codemojex.monitoring.findings import (
+    CAUSES,
+    FAILED_APP_REQUESTS,
+    FAILED_UPDATES,
+    MISSING_REPLIES,
+    UNSCORED_GUESSES,
+    Finding,
+    Level,
+)
 
 # How long a check must keep failing before it is announced. A backlog often clears by itself.
 _CONFIRM_S = 25.0
-_CONFIRM_S_BY_CHECK = {"guesses": 240.0, "messages": 240.0}
+_CONFIRM_S_BY_CHECK = {
+    **dict.fromkeys(("guesses", "messages"), 240.0),
+    **dict.fromkeys(
+        ("outcomes", FAILED_UPDATES, UNSCORED_GUESSES, MISSING_REPLIES, FAILED_APP_REQUESTS), 120.0
+    ),
+}
 # How long a check must pass before its recovery is announced. Each relapse moves to the next value.
 _HOLDS_S = (25.0, 300.0, 3_600.0)
 _RELAPSE_WITHIN_S = 3 * 3_600.0

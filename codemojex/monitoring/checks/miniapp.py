@@ -1,32 +1,81 @@
-"""Check that MINIAPP_URL serves the Mini App's page."""
+"""Check that MINIAPP_URL serves the Mini App: its page, its scripts and its API."""
 
 from __future__ import annotations
 
 import asyncio
+import contextlib
+import json
+import re
+from collections.abc import Mapping
 from html.parser import HTMLParser
 from http import HTTPStatus
+from typing import NamedTuple
 from urllib.parse import urlsplit
 
 import aiohttp
+from multidict import CIMultiDictProxy
 
 from codemojex.config.settings import Settings
+from codemojex.miniapp.auth import CHECK_AUTHORIZATION
 from codemojex.miniapp.site import TELEGRAM_WEB_ORIGIN, csp_hash
 from codemojex.monitoring.checks import https
 from codemojex.monitoring.checks.https import Failure
 
 _MAX_PAGE_BYTES = 2**18
+_ASSET_ROOT = re.compile(r"assets/[0-9a-f]+/")
+_FORWARD_ALL_PATHS = "make the proxy or CDN forward every path below MINIAPP_URL to the bot"
 
 
-async def request_page(http: aiohttp.ClientSession, url: str, settings: Settings) -> Failure | None:
-    """Request ``url``. Return None if it serves the page."""
+class _Response(NamedTuple):
+    status: int
+    headers: CIMultiDictProxy[str]
+    text: str
+
+    @property
+    def reason(self) -> object:
+        """The reason of an error response that the bot wrote; None for any other response."""
+        with contextlib.suppress(ValueError, KeyError, TypeError):
+            return json.loads(self.text)["error"]["reason"]
+        return None
+
+
+async def request_app(
+    http: aiohttp.ClientSession, url: str, settings: Settings, *, only_page: bool = False
+) -> Failure | None:
+    """Request the page at ``url``, then its main script and the API. Return None if all three arrive."""
     try:
-        async with (
-            asyncio.timeout(https.TIMEOUT_S),
-            http.get(url, headers={"Accept": "text/html"}, allow_redirects=False) as response,
-        ):
-            status, headers, page = response.status, response.headers, await _read_start(response)
+        page = await _get(http, url, {"Accept": "text/html"})
+        failure = _judge_page(page, url, settings)
+        if failure or only_page:
+            return failure
+        base = url.rstrip("/")
+        return await _request_script(http, base, page.text) or await _request_api(http, base)
     except https.REQUEST_ERRORS as error:
         return https.explain(error, "MINIAPP_URL")
+
+
+async def _request_script(http: aiohttp.ClientSession, base: str, page: str) -> Failure | None:
+    root = _ASSET_ROOT.search(page)
+    script = await _get(http, f"{base}/{root[0] if root else ''}static/main.js")
+    is_script = script.status == HTTPStatus.OK and "javascript" in script.headers.get("Content-Type", "")
+    # During an upgrade, a bot of the other version may answer, which does not have this page's files.
+    if is_script or script.reason == "not_found":
+        return None
+    return Failure(f"the page loads, but its scripts do not (HTTP {script.status})", _FORWARD_ALL_PATHS)
+
+
+async def _request_api(http: aiohttp.ClientSession, base: str) -> Failure | None:
+    answer = await _get(http, f"{base}/api/session", {"Authorization": CHECK_AUTHORIZATION})
+    if answer.reason == "auth_missing":
+        detail = "the page loads, but requests reach the API without their launch data"
+        return Failure(detail, "make the proxy forward the Authorization header")
+    if answer.reason is None:
+        return Failure(f"the page loads, but the API does not (HTTP {answer.status})", _FORWARD_ALL_PATHS)
+    return None
+
+
+def _judge_page(response: _Response, url: str, settings: Settings) -> Failure | None:
+    status, headers, page = response
     fix = f"make the proxy forward to MINIAPP_LISTEN ({settings.miniapp_listen})"
     if status in https.UPSTREAM_DOWN_STATUSES:
         detail = f"{url}: the proxy cannot reach the bot (HTTP {status})"
@@ -53,13 +102,17 @@ async def request_page(http: aiohttp.ClientSession, url: str, settings: Settings
     return None
 
 
-async def _read_start(response: aiohttp.ClientResponse) -> str:
-    """Return the page, or the start of a response that is too long to be the page."""
-    try:
-        data = await response.content.readexactly(_MAX_PAGE_BYTES)
-    except asyncio.IncompleteReadError as end:
-        data = end.partial
-    return data.decode(errors="replace")
+async def _get(http: aiohttp.ClientSession, url: str, headers: Mapping[str, str] | None = None) -> _Response:
+    """Return a response. If it is too long to be the page, return only its start."""
+    async with (
+        asyncio.timeout(https.TIMEOUT_S),
+        http.get(url, headers=headers, allow_redirects=False) as response,
+    ):
+        try:
+            data = await response.content.readexactly(_MAX_PAGE_BYTES)
+        except asyncio.IncompleteReadError as end:
+            data = end.partial
+    return _Response(response.status, response.headers, data.decode(errors="replace"))
 
 
 def _script_hashes(policy: str) -> set[str]:

@@ -77,9 +77,9 @@ class PublicChecks:
     async def _check_miniapp(self, http: aiohttp.ClientSession, *, bot_is_running: bool) -> Finding:
         if (url := _requestable(self._settings.miniapp_url)) is None:
             return Finding("mini app", Level.OK, OFF)
-        from codemojex.monitoring.checks.miniapp import request_page  # loads the Mini App
+        from codemojex.monitoring.checks.miniapp import request_app  # loads the Mini App
 
-        failure = await request_page(http, url, self._settings)
+        failure = await request_app(http, url, self._settings)
         return self._judge("mini app", failure, f"served at {url}", bot_is_running)
 
     def _judge(self, name: str, failure: Failure | None, success_text: str, bot_is_running: bool) -> Finding:

@@ -1,0 +1,4 @@
+"""Fixtures by import."""
+
+from tests.monitoring.alerts.players import stage
+from tests.monitoring.alerts.watched import watch
