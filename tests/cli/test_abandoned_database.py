@@ -138,3 +138,12 @@ async def test_advice_to_add_replace_comes_with_a_warning(story):
     warning = f"may be out of date: the database at {story.bot.url} had last been used"
     assert warning in await story.bot.run("db", "copy", story.url, code=1)
     assert "out of date" not in await story.run("db", "copy", story.bot.url, code=1)
+
+
+@on_sqlite
+async def test_doctor_lists_both_backups_even_if_the_right_database_is_damaged(story):
+    Path(story.url.removeprefix("sqlite:///")).write_bytes(b"\xff" * 4_096)
+
+    [finding] = await doctor(story.bot, DATABASE_URL=story.url)
+
+    story.assert_neutral(finding["cure"])

@@ -103,3 +103,13 @@ def test_a_command_warns_with_the_fix_and_without_the_secret(tmp_path):
     warnings = [json.loads(line) for line in done.stderr.splitlines() if "settings.not_expanded" in line]
     assert [each["name"] for each in warnings] == ["BACKUP_DIR", "CONSOLE_TOKEN"]
     assert ("${HOME}" in done.stderr, "openssl" in done.stdout + done.stderr) == (True, False)
+
+
+@pytest.mark.slow
+def test_doctor_has_a_note_with_the_fix_and_without_the_secret(tmp_path):
+    Path(".env").write_text("CONSOLE_TOKEN=$(openssl rand -hex 16)\n")
+
+    done = run_codemojex("doctor", "--preflight", "--json", home=tmp_path)
+
+    [note] = [each for each in json.loads(done.stdout)["findings"] if "CONSOLE_TOKEN" in each["seen"]]
+    assert (note["level"], "${HOME}" in note["cure"], "openssl" in done.stdout) == ("note", True, False)

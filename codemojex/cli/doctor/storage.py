@@ -17,7 +17,7 @@ from codemojex.store import deployment
 from codemojex.store.clock import SharedClock
 from codemojex.store.errors import StoreError
 from codemojex.store.integrity import check_integrity
-from codemojex.upkeep.backups.status import list_spared
+from codemojex.upkeep.backups.status import list_candidates, list_spared
 from codemojex.upkeep.daily_check import inspection
 
 # With fewer guesses, the size is mostly that of the empty tables and says nothing about growth.
@@ -82,7 +82,7 @@ async def check_right_database(settings: Settings) -> list[Finding]:
     if diagnosis.loss:
         findings.append(Finding(LOST_DATA, Level.FAILED, str(diagnosis.loss)))
     for folder, mismatch in (*list_spared(settings), *diagnosis.mismatches.items()):
-        findings.append(mismatch_finding(folder, mismatch, datetime.now(UTC)))
+        findings.append(mismatch_finding(folder, mismatch, datetime.now(UTC), list_candidates(settings)))
     if diagnosis.previous_url:
         detail = f"DATABASE_URL names a database without players, but the SQLite file in {settings.home} may have some"
         command = f"DATABASE_URL={shlex.quote(diagnosis.previous_url)} codemojex db copy TARGET_URL"
