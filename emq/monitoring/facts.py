@@ -12,16 +12,17 @@ from typing import Any, NamedTuple
 from ..connection.resp import ServerError, checked
 from ..errors import ServerRefused
 from ..keys import Keyspace, wake_key
-from ..queue.admin import parse_scores
+from ..queue.admin import SAMPLE_SIZE, parse_scores
 from ..queue.jobs import Queue
+from ..queue.lane_index import LaneIndex
 from ..queue.search import Search
 from ..queue.views import Ages, Failure, Rate, history
 from ..results import Counts
 from ..scripts import script
 from ..support.digits import read_number
-from . import journal
+from . import journal, stalls
 from .journal import HOUR_MS, MINUTE_MS, Run, TaskRow, WorkerRow, fields_of
-from .thresholds import CRASH_MEMORY_MS, CRASHES, HUNG_MS, WINDOW_MINUTES
+from .thresholds import CRASH_MEMORY_MS, CRASHES, HUNG_MS, STALLED_MS, WINDOW_MINUTES
 from .waiting import UnservedLane, probe_size, read_waiting
 
 MAX_REPEATS = 1_000
@@ -41,6 +42,7 @@ class Snapshot:
     Attributes:
         at: the time of the sample, in Unix seconds.
         held: the number of jobs in paused lanes.
+        is_estimate: whether the jobs in lanes were estimated from a sample of the lanes.
     """
 
     at: float
@@ -49,6 +51,7 @@ class Snapshot:
     paused: bool
     rate: Rate | None
     held: int = 0
+    is_estimate: bool = False
 
 
 class Backlog(NamedTuple):
@@ -121,7 +124,8 @@ class Facts:
     Attributes:
         refusal: the server's answer to a write, if it is an error that an enqueue would get too.
         stopped_ms: when a worker shut down, if that was in the last minute.
-        woken_ms: when a transaction wrote outbox rows that no relay has looked for since.
+        woken_ms: when a transaction wrote outbox rows that no relay has looked for since. It is not read if a live
+            worker has the outbox, because a relay that is busy with a backlog does not say that it has looked.
         has_moved: whether jobs left the queue between two readings, although no worker reports.
         samples: the backlog in each minute since it began, by the minute's age; 0 is the current minute.
         sampled_ms: when each of those samples was taken. Workers of 0.7.0 do not record that.
@@ -135,6 +139,8 @@ class Facts:
         keys: for each long run that has a key, the job that holds that key now: itself, or one that waits for it.
         suspects: the jobs with expired leases, if several workers have been lost.
         pending_hooks: the number of records of deaths whose ``on_dead`` task has not been enqueued.
+        unpromoted_ms: how long a delayed job has been due, if that may be too long.
+        has_lost_lane: whether a lane with an old job could be served, but is missing from the ring.
     """
 
     queue: str
@@ -161,6 +167,8 @@ class Facts:
     suspects: Sequence[Suspect] = ()
     blockers: Sequence[Blocker] = ()
     pending_hooks: int = 0
+    unpromoted_ms: int = 0
+    has_lost_lane: bool = False
 
     @property
     def alive(self) -> list[WorkerRow]:
@@ -178,12 +186,22 @@ class Facts:
         return [w for w in self.workers if not w.alive and self.now_ms - w.seen_ms < CRASH_MEMORY_MS]
 
 
-async def take_snapshot(queue: Queue) -> Snapshot:
-    """Read a queue's counts, ages and controls."""
-    admin, lanes = queue.admin, queue.lanes
-    counts, ages, controls = await admin.counts(), await admin.ages(), await admin.steering()
-    held = sum((await lanes.depths(await lanes.parked())).values()) if counts.in_lanes else 0
-    return Snapshot(time.time(), counts, ages, *controls, held)
+async def take_snapshot(queue: Queue, *, is_exact: bool = True) -> Snapshot:
+    """Read a queue's counts, ages and controls.
+
+    An exact count takes a command for each lane. Otherwise, the jobs of very many lanes are estimated.
+    """
+    admin, lanes, k = queue.admin, queue.lanes, Keyspace(queue.name)
+    counts = await (admin.counts() if is_exact else admin._count_at_once())
+    ages, controls = await admin.ages(), await admin.steering()
+    if is_estimate := counts.in_lanes < 0:
+        index = LaneIndex(queue.conn, k)
+        in_ring = await queue.conn.command("LLEN", k.ring)  # EchoMQ's producers do not write `groups`
+        counts = replace(counts, in_lanes=max(await index.estimate_jobs(k.groups, SAMPLE_SIZE), in_ring))
+        held = await index.estimate_jobs(k.paused, SAMPLE_SIZE)
+    else:
+        held = sum((await lanes.depths(await lanes.parked())).values()) if counts.in_lanes else 0
+    return Snapshot(time.time(), counts, ages, *controls, held, is_estimate)
 
 
 async def gather_facts(queue: Queue, snapshot: Snapshot | None = None) -> Facts:
@@ -208,7 +226,7 @@ async def gather_facts(queue: Queue, snapshot: Snapshot | None = None) -> Facts:
         ]
     )
     last_stop = max(parse_scores(checked(stopped)).values(), default=None)
-    snapshot = snapshot or await take_snapshot(queue)
+    snapshot = snapshot or await take_snapshot(queue, is_exact=False)
     facts = Facts(
         queue.name,
         now_ms,
@@ -241,7 +259,11 @@ async def gather_facts(queue: Queue, snapshot: Snapshot | None = None) -> Facts:
         facts = replace(facts, blockers=await _read_blockers(queue, dict(facts.backlog.blocking)))
     if len(facts.lost) >= CRASHES:
         facts = replace(facts, suspects=await _read_suspects(queue, now_ms))
-    return await (_add_long_runs if facts.alive else _add_signs_of_life)(queue, facts)
+    if not any(worker.has_outbox for worker in facts.alive):
+        facts = replace(facts, woken_ms=await _read_wake(queue))
+    if not facts.alive:
+        return await _add_signs_of_life(queue, facts)
+    return await _add_long_runs(queue, await _add_stalls(queue, facts))
 
 
 async def read_backlog(queue: Queue) -> Backlog:
@@ -344,10 +366,26 @@ async def _read_key_holders(queue: Queue, ids: Sequence[str]) -> dict[str, str]:
     return {id: holder.decode(errors="replace") for id, holder in zip(keys, holders, strict=True) if holder}
 
 
-async def _add_signs_of_life(queue: Queue, facts: Facts) -> Facts:
-    with contextlib.suppress(ServerRefused):  # only an account with an outbox needs this key
+async def _add_stalls(queue: Queue, facts: Facts) -> Facts:
+    snapshot, counts, ages = facts.snapshot, facts.snapshot.counts, facts.snapshot.ages
+    if (ages.overdue or 0) > STALLED_MS:
+        facts = replace(facts, unpromoted_ms=await stalls.read_unpromoted_ms(queue, facts.now_ms))
+    # The jobs of a lane that neither the ring nor `groups` lists have no age.
+    has_old_job = counts.in_lanes and (ages.in_lanes is None or ages.in_lanes > STALLED_MS)
+    if has_old_job and not snapshot.paused and counts.active <= stalls.MAX_ACTIVE_JOBS:
+        facts = replace(facts, has_lost_lane=await stalls.has_lost_lane(queue, facts.now_ms))
+    return facts
+
+
+async def _read_wake(queue: Queue) -> int | None:
+    try:
         tokens = await queue.conn.command("LRANGE", wake_key(queue.name), 0, 0)
-        facts = replace(facts, woken_ms=read_number(tokens[0]) if tokens else None)
+    except ServerRefused:  # only an account with an outbox needs this key
+        return None
+    return read_number(tokens[0]) if tokens else None
+
+
+async def _add_signs_of_life(queue: Queue, facts: Facts) -> Facts:
     if not (before := facts.backlog).due or before.is_leased:
         return facts
     await asyncio.sleep(CONFIRM_AFTER_S)

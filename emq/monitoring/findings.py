@@ -40,7 +40,8 @@ class Finding:
         topic: where the details are: a state of jobs, or a command such as ``workers``.
         kind: ``None`` for a notice.
         subject: the name of the queue, repeat or task, a worker's ``host:pid``, or the server's error code.
-        at_ms: when the worker was last seen, the run began, the schedule was due, or the last failure happened.
+        at_ms: when the worker was last seen, the run began, the schedule was due, the last failure happened, or a
+            stall began.
         task: the task whose jobs have the details, if any.
         job: the id of the one job that has the details, if any.
     """
@@ -63,6 +64,8 @@ class Finding:
         """Return the command to run next."""
         if self.topic == "queues":
             return f"{program} queues"
+        if self.topic == "repair":
+            return f"{program} repair {shlex.quote(self.queue)} --apply"
         if self.job:
             return f"{program} {shlex.join(['job', self.queue, self.job])}"
         words = ["browse", self.queue, self.topic] if self.topic in _LISTS else [self.topic, self.queue]

@@ -74,6 +74,15 @@ class RunningJob:
 
 
 @dataclass(frozen=True, slots=True)
+class FailingStep:
+    """A step that a worker keeps trying in vain, such as promoting delayed jobs, with its latest error."""
+
+    step: str
+    since_ms: int
+    error: str
+
+
+@dataclass(frozen=True, slots=True)
 class WorkerRow:
     """A worker process, as of its latest heartbeat.
 
@@ -85,6 +94,7 @@ class WorkerRow:
         stopping: it claims no more jobs.
         serial: it runs one job at a time across all its queues.
         reports_health: false for 0.6.0, which reports no timeouts, progress, recent jobs or backlog.
+        failing: workers before 0.11.0 report none.
     """
 
     id: str
@@ -105,6 +115,7 @@ class WorkerRow:
     stopping: bool = False
     serial: bool = False
     reports_health: bool = True
+    failing: tuple[FailingStep, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -237,6 +248,10 @@ def _worker_row(queue: str, state: Mapping[str, Any], seen_ms: int, now_ms: int)
         stopping=bool(state.get("stopping")),
         serial=bool(state.get("serial")),
         reports_health="details" in state,
+        failing=tuple(
+            FailingStep(str(step), seen_ms - age_ms, str(error))
+            for step, age_ms, error in state.get("failing", ())
+        ),
     )
 
 
@@ -251,6 +266,7 @@ def _combine(first: WorkerRow, second: WorkerRow) -> WorkerRow:
         stuck=first.stuck or second.stuck,
         has_outbox=first.has_outbox or second.has_outbox,
         outbox_problem=first.outbox_problem or second.outbox_problem,
+        failing=tuple({each.step: each for each in second.failing + first.failing}.values()),
     )
 
 

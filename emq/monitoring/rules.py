@@ -118,10 +118,10 @@ def _live_workers(facts: Facts) -> Iterator[Finding]:
 
 
 def _waiting_work(facts: Facts) -> Iterator[Finding]:
-    """Yield the hung runs, and then a backlog that they do not explain."""
-    queue, hung = facts.queue, [*_hung_runs(facts)]
-    yield from hung
-    if not facts.alive or any(finding.urgent for finding in hung):
+    """Yield the hung runs and the stalled steps, and then a backlog that they do not explain."""
+    queue, causes = facts.queue, [*_hung_runs(facts), *_stalls(facts)]
+    yield from causes
+    if not facts.alive or any(finding.urgent for finding in causes):
         return
     if _is_stalled(facts):
         waiting = format_count(facts.backlog.due, "waiting job")
@@ -133,6 +133,63 @@ def _waiting_work(facts: Facts) -> Iterator[Finding]:
         )
     else:
         yield from _late_jobs(facts)
+
+
+def _stalls(facts: Facts) -> Iterator[Finding]:
+    """Yield what the live workers fail to do. An error that they report replaces the symptoms which it may explain."""
+    queue, failing = facts.queue, [*_failing_steps(facts)]
+    yield from failing
+    if not any(finding.urgent for finding in failing):
+        yield from _neglected_upkeep(facts)
+    if facts.has_lost_lane:
+        message = (
+            f"Queue {queue} has waiting jobs that no worker can claim, because the server has lost track of their "
+            "lane, as after an eviction or an incomplete copy. The queue needs a repair."
+        )
+        yield Finding(queue, message, "repair", Kind.STALLED_QUEUE, queue)
+    if facts.alive and facts.woken_ms is not None and facts.now_ms - facts.woken_ms > t.STALLED_MS:
+        message = (
+            f"Jobs for queue {queue} were committed to an outbox, but none of its workers has that outbox, so they "
+            "are not sent. Start a worker whose application has the outbox."
+        )
+        yield Finding(queue, message, "workers", Kind.STALLED_QUEUE, queue, facts.woken_ms)
+
+
+def _failing_steps(facts: Facts) -> Iterator[Finding]:
+    """Yield each step that fails, with the worker in which it has failed for longest. At first, that is a notice."""
+    failures = [(each, worker) for worker in facts.alive for each in worker.failing]
+    reported_steps = set()
+    for failure, worker in sorted(failures, key=lambda pair: pair[0].since_ms):
+        lasted_ms = facts.now_ms - failure.since_ms
+        if failure.step in reported_steps or lasted_ms <= t.UNCLAIMED_MS:
+            continue
+        reported_steps.add(failure.step)
+        message = (
+            f"In queue {facts.queue}, {failure.step} fails in worker {worker.host}:{worker.pid}: "
+            f"{failure.error.rstrip('.')}. Check that worker's log and the permissions of its server account."
+        )
+        if lasted_ms > t.STALLED_MS:
+            yield Finding(facts.queue, message, "workers", Kind.STALLED_QUEUE, facts.queue, failure.since_ms)
+        else:
+            yield Finding(facts.queue, message, "workers")
+
+
+def _neglected_upkeep(facts: Facts) -> Iterator[Finding]:
+    """Yield the delayed jobs and the expired leases that a worker should have returned to the queue by now."""
+    # A worker that has just started may still be catching up, and a stuck one has its own problem.
+    polls_ms = [
+        worker.poll_ms
+        for worker in facts.alive
+        if not worker.stuck and (worker.failing or facts.now_ms - worker.started_ms > t.ABANDONED_MS)
+    ]
+    for late_ms, work, step in (
+        (facts.unpromoted_ms, "a delayed job that is due", "promoted"),
+        (facts.snapshot.ages.lapsed or 0, "a job whose lease has expired", "requeued"),
+    ):
+        if polls_ms and late_ms > max(t.STALLED_MS, 2 * min(polls_ms)):
+            message = f"Queue {facts.queue} has {work}, but no worker has {step} it. Read the workers' logs."
+            since_ms = facts.now_ms - late_ms
+            yield Finding(facts.queue, message, "workers", Kind.STALLED_QUEUE, facts.queue, since_ms)
 
 
 def _hung_runs(facts: Facts) -> Iterator[Finding]:

@@ -22,6 +22,7 @@ _SHOWN_PER_KIND = 3
 # What a finding's time means, by its kind or else its topic.
 _TIME_LABELS = {
     Kind.CRASHING_WORKERS: "The latest was last seen",
+    Kind.STALLED_QUEUE: "This began",
     Kind.OVERDUE_SCHEDULE: "It was due",
     Kind.FAILED_SCHEDULE: "It ended",
     Kind.FAILING_TASK: "It last failed",
@@ -104,13 +105,17 @@ class Status:
             older = format_count(older_count, "worker")
             return f"No problems found, and {waiting}. {older} before 0.7.0 cannot report whether work moves."
         finished = sum(each.recent_finished for each in self.facts)
+        # Workers count a job when its handler returns. While a step fails, the server may not have recorded that.
+        is_failing = any(worker.failing for worker in alive)
         is_well = not (
             self.findings
+            or is_failing
             or any(each.blockers or each.backlog.due > each.recent_finished for each in self.facts)
         )
         return (
-            f"{'All is well' if is_well else 'No problems found'}: {format_count(len(alive), 'worker')} finished "
-            f"{format_count(finished, 'job')} in {WINDOW_MINUTES} minutes, and {waiting}."
+            f"{'All is well' if is_well else 'No problems found'}: {format_count(len(alive), 'worker')} "
+            f"{'ran' if is_failing else 'finished'} {format_count(finished, 'job')} in {WINDOW_MINUTES} minutes, "
+            f"and {waiting}."
         )
 
 

@@ -15,6 +15,9 @@ ABANDONED_MS = 30_000
 OVERDUE_MS = MINUTE_MS
 STUCK_PARENT_MS = HOUR_MS
 
+STALLED_MS = 4 * MINUTE_MS
+"""How long live workers may leave a step undone, or keep failing at it."""
+
 HUNG_MS = 4 * MINUTE_MS
 HUNG_FACTOR = 2
 """A run without a timeout hangs once it has shown no progress for HUNG_MS, and for this multiple of its usual time.

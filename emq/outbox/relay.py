@@ -184,6 +184,11 @@ class OutboxRelay:
             self._refusal = (sender.refusal, now() + 1.5 * REFUSED_DELAY_MS / 1_000)
         if sender.outage is not None:
             raise sender.outage
+        # This relay does not wait for the tokens of other queues, and their workers may have no relay. If such a token
+        # remained, the health checks would take it as a sign that its rows are still waiting.
+        if others := {row.queue for row in sender.rows}.difference(self._queues):
+            with contextlib.suppress(EmqError):
+                await self.conn.command("DEL", *map(wake_key, others))
         if any(row.sent_ms is None and unix_ms() - row.created_ms > LATE_MS for row in sender.rows[:1]):
             await self._report(None)
         return bool(sender.rows)

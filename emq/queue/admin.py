@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import heapq
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from functools import partial
 from typing import Any, Literal
 
@@ -111,13 +112,16 @@ class Admin:
 
         Source: lua/counts.lua
         """
+        counts = await self._count_at_once()
+        if counts.in_lanes < 0:
+            return replace(counts, in_lanes=sum((await self._lanes.depths()).values()))
+        return counts
+
+    async def _count_at_once(self) -> Counts:
+        """Return the counts of one snapshot. ``in_lanes`` is -1 if there are too many lanes for that."""
         k = self._keys
         keys = (k.pending, k.active, k.schedule, k.dead, k.base)
-        values = [int(value) for value in await self._conn.run(script("counts"), keys, (SAMPLE_SIZE,))]
-        *_, in_lanes, _ = values
-        if in_lanes < 0:
-            values[-2] = sum((await self._lanes.depths()).values())
-        return Counts(*values)
+        return Counts(*map(int, await self._conn.run(script("counts"), keys, (SAMPLE_SIZE,))))
 
     async def ages(self) -> Ages:
         """Return the age of the oldest job in each state."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 
 from ..connection.connector import Connector
@@ -63,6 +64,13 @@ class LaneIndex:
             cursor, page = await self._conn.command(scan, key, cursor, "COUNT", NAMES_SLICE)
             items += page
         return {item.decode() for item in items[:: 2 if scan == "HSCAN" else 1]}
+
+    async def estimate_jobs(self, key: str, sample_size: int) -> int:
+        """Estimate the waiting jobs of the lanes in a set. That is exact for up to ``sample_size`` lanes."""
+        replies = await self._conn.pipeline([("SCARD", key), ("SRANDMEMBER", key, sample_size)])
+        lane_count, sample = map(checked, replies)
+        depths = await self.on_each("ZCARD", [group.decode() for group in sample])
+        return math.ceil(int(sum(depths) * lane_count) / max(1, len(sample)))
 
     async def on_each(self, command: str, groups: Sequence[str], *args: str | int) -> list[Reply]:
         """Run a command on the lane of each group, or on ``pending`` for an empty string. Return the replies."""

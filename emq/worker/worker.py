@@ -135,7 +135,7 @@ class Worker:
         self._queue = queue
         self._jobs = queue.lanes
         self._stopping = asyncio.Event()
-        self._retries = Retries(queue.name, self._stopping)
+        self._retries = Retries(queue.name, self._stopping, self._options.lease_ms)
         self._keeper = LeaseKeeper(conn.url, queue.name, self._options.lease_ms, wire=conn.wire)
         self._workload = self._read_workload(any_handler := batch if handler is None else handler)
         self._delivery = Delivery(queue, self._workload, self._retries)
@@ -565,10 +565,12 @@ class Worker:
 
         return Heartbeat(self._dispatcher, self._declarer, self._options.beat_ms, self._health)
 
-    def _health(self) -> dict[str, str | bool | None]:
+    def _health(self) -> dict[str, Any]:
         outbox = {"outbox": self._outbox_relay.problem} if self._outbox_relay else {}
         is_serial = self._workload.turn is not None
-        return {"stuck": self.stuck, "stopping": self._stopping.is_set(), "serial": is_serial, **outbox}
+        state = {"stuck": self.stuck, "stopping": self._stopping.is_set(), "serial": is_serial, **outbox}
+        failing = [*self._retries.steps.current(), *self._keeper._steps.current()]
+        return state | {"failing": failing} if failing else state
 
     def _on_repeats(self, stored: Iterable[Repeat]) -> None:
         self._declarer.on_repeats(stored)

@@ -56,6 +56,9 @@ def workers(queues: Queues = None, url: Url = DEFAULT_URL, as_json: Json = False
         for worker in found
     ]
     show("", ("host:pid", "state", "version", "queues", "busy", "last seen"), rows)
+    for worker in found:
+        for failure in worker.failing if worker.alive else ():
+            echo(f"In worker {worker_name(worker)}, {failure.step} fails: {failure.error}")
     if running := longest_running(found)[:_LONGEST_JOBS]:
         jobs = [
             (

@@ -9,6 +9,7 @@ import shlex
 import textwrap
 from collections.abc import AsyncIterator
 from dataclasses import asdict, replace
+from functools import partial
 from typing import Annotated, Any
 from urllib.parse import unquote
 
@@ -56,6 +57,7 @@ def queues(
 ) -> None:
     """List the queues on a server or cluster, largest backlog first, and say what is wrong with them."""
     is_complete = True
+    snapshots: dict[str, Snapshot] = {}
 
     async def read(conn: Connector) -> tuple[list[dict[str, object]], Status]:
         nonlocal is_complete
@@ -69,10 +71,11 @@ def queues(
         except TimeoutError:
             is_complete = False
         rows: list[dict[str, object]] = []
-        snapshots: dict[str, Snapshot] = {}
+        # A check runs often, so it does not visit every lane, unless a program reads its counts.
+        count_jobs = partial(_count_jobs, conn, snapshots, is_exact=as_json or not check)
         for start in range(0, len(names), _COUNT_BATCH_SIZE):
             rows += await asyncio.gather(
-                *(_count_jobs(conn, name, snapshots) for name in names[start : start + _COUNT_BATCH_SIZE])
+                *(count_jobs(name) for name in names[start : start + _COUNT_BATCH_SIZE])
             )
         rows.sort(key=lambda row: (-int(str(row.get("waiting", 0))), str(row["queue"])))
         status = await Status.read([*map(conn.queue, sorted({*snapshots, *watched}))], snapshots)
@@ -83,7 +86,7 @@ def queues(
                 err=True,
             )
         troubled = sorted(watched.intersection(problem.queue for problem in status.problems))
-        return rows + [await _count_jobs(conn, name, snapshots) for name in troubled], status
+        return rows + [await count_jobs(name) for name in troubled], status
 
     rows, status = read_from(url, read)
     if not is_complete or any("trouble" in row for row in rows):
@@ -98,6 +101,8 @@ def queues(
         for row in rows:
             if "trouble" in row:
                 echo(f"Cannot count the jobs in {row['queue']}: {row['trouble']}")
+            elif snapshots[str(row["queue"])].is_estimate:
+                echo(f"The waiting jobs in {row['queue']} are estimated from a sample of its lanes.")
         _print_status(status, url)
     else:
         echo("No queues found.")
@@ -110,10 +115,12 @@ def queues(
         raise typer.Exit(1)
 
 
-async def _count_jobs(conn: Connector, name: str, snapshots: dict[str, Snapshot]) -> dict[str, object]:
+async def _count_jobs(
+    conn: Connector, snapshots: dict[str, Snapshot], name: str, is_exact: bool
+) -> dict[str, object]:
     """Return a queue's row, and add it to ``snapshots`` if it can be read."""
     try:
-        snapshot = snapshots[name] = await take_snapshot(conn.queue(name))
+        snapshot = snapshots[name] = await take_snapshot(conn.queue(name), is_exact=is_exact)
     except ServerRefused as error:  # a migrating slot, a key of the wrong type, or a missing permission
         return {"queue": name, "trouble": str(error)}
     return {

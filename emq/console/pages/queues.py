@@ -84,6 +84,8 @@ def _notices(notices: Sequence[Finding]) -> Html:
 def _details_link(notice: Finding) -> Html:
     if notice.job:
         return tag("a", "Job", href=f"/queue/{notice.queue}/job?id={notice.job}")
+    if notice.topic == "repair":  # the console has no such action
+        return tag("code", notice.command())
     if notice.topic == "workers":
         return tag("a", "Workers", href="/workers")
     tab = notice.topic if notice.topic in TABS else ""

@@ -39,7 +39,8 @@ def workers(processes: Sequence[WorkerRow], pager: Pager) -> Html:
 
 def _row(worker: WorkerRow) -> Sequence[Content]:
     state = worker_state(worker)
-    problems = (worker.stuck, worker.outbox_problem and f"Outbox: {worker.outbox_problem}")
+    failures = (f"{each.step.capitalize()} fails: {each.error}" for each in worker.failing)
+    problems = (worker.stuck, worker.outbox_problem and f"Outbox: {worker.outbox_problem}", *failures)
     return (
         [worker_name(worker), [tag("p", text(problem), class_="bad") for problem in problems if problem]],
         tag("em", state, class_="good" if state == "alive" else "bad"),

@@ -70,7 +70,8 @@ class Waiting:
             timeout_s = tick_s if max_s is None else min(tick_s, max_s)
         self.pop = start_task(self._conn.block_pop(self._keys.own_wake, timeout_s, self._keys.wake))
         try:
-            return await self._retries.attempt("waiting for work", self.pop, None) is not None
+            # A worker that cannot wait still finds its jobs, because it claims after each failure.
+            return await self._retries.attempt("waiting for work", self.pop, None, stalls=False) is not None
         except asyncio.CancelledError:
             if task.cancelling() > cancel_count:
                 raise

@@ -20,6 +20,7 @@ from ...durations import Duration, Milliseconds, as_ms, as_seconds
 from ...errors import EmqError, ServerRefused, reason_of
 from ...queue.jobs import Jobs
 from ...support.background import call_on, cancel_and_wait, current_loop, wait_at_most
+from ..failing_steps import FailingSteps
 from ..job import mark_cancelled
 from ..options import LEASE_MS, LeaseStats
 from .lease import Lease, OnLost, now
@@ -161,6 +162,7 @@ class LeaseKeeper:
         self._lease_table = LeaseTable(lease_ms / 1000)
         self._renewer: _RenewalThread | None = None
         self._calls_by_executor: dict[Executor, int] = {"native": 0, "scripts": 0}
+        self._steps = FailingSteps(lease_ms)
         self.failed: int = 0
         self.executor: Executor = "scripts"
 
@@ -284,6 +286,7 @@ class LeaseKeeper:
         """
         if failure is None:
             self._calls_by_executor[self.executor] += 1
+            self._steps.succeeded("extending leases")
             if failures:
                 log.info(
                     "the leases of %s are renewed again, after %d failed calls",
@@ -293,6 +296,7 @@ class LeaseKeeper:
                 )
             return
         self.failed += 1
+        self._steps.failed("extending leases", failure)
         if failures == 0:
             # `OSError` also covers a call that timed out, because `TimeoutError` is its subclass.
             is_expected = isinstance(failure, EmqError | OSError)

@@ -25,6 +25,7 @@ MAX_COUNTED_TASKS = 1_000
 """Each name becomes a metric's label, and any client can enqueue a job with a new one."""
 
 _GUARD_POLL_INTERVAL_S = 0.005
+_RECORDING = "recording the outcomes of jobs"
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -174,6 +175,7 @@ class Completer:
         if answers.count(Settlement.COMPLETED) < len(jobs):
             return list(zip(map(Ending.done, jobs), answers, strict=True))
         self.counts["completed"] += len(jobs)
+        self._retries.steps.succeeded_for_some(_RECORDING)
         self._publisher.publish_many("completed", ids)
         self._on_settled([job.lease for job in jobs])
         return []
@@ -205,8 +207,11 @@ class Completer:
             self.counts["released" if isinstance(ending.outcome, Release) else _ALREADY_SETTLED[answer]] += 1
         elif not isinstance(answer, Exception | Refused):
             self.counts[_COUNTER_NAMES[answer]] += 1
+            self._retries.steps.succeeded_for_some(_RECORDING)
         else:
             self.counts["refused"] += 1
+            error = ServerRefused(answer.code, answer.message) if isinstance(answer, Refused) else answer
+            self._retries.steps.failed(_RECORDING, error)
             log.error(
                 "cannot settle %s, so its lease will expire: %s %s",
                 ending.id,

@@ -21,6 +21,8 @@ SYNC_INTERVAL_S = 15.0
 MAX_SYNC_INTERVAL_S = 3_600.0
 """While heartbeats renew the declarations, a sync is needed only for what they do not check, such as payloads."""
 
+_REGISTERING = "registering schedules"
+
 
 class Declarer:
     """Syncs a queue's declarations, if the worker's handler has any.
@@ -108,6 +110,8 @@ class Declarer:
             except Exception as error:  # a full server must not keep a worker from draining it
                 if self._are_lost:
                     self._declarations.generation = ""
+                if self._declarations.schedules:  # jobs run without their limits, but a schedule does not
+                    self._retries.steps.failed(_REGISTERING, error)
                 if not was_refused:
                     self._declarations.log.warning(
                         "cannot update the schedules and limits of %s; retrying every %g s: %s",
@@ -118,6 +122,7 @@ class Declarer:
                     )
                 was_refused = True
             else:
+                self._retries.steps.succeeded(_REGISTERING)
                 if was_refused:
                     self._declarations.log.info(
                         "the schedules and limits of %s are up to date again",

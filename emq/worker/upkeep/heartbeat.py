@@ -65,7 +65,8 @@ class Heartbeat:
     """The heartbeats of one worker. A failure loses no count, and affects no job.
 
     Args:
-        health: returns ``stuck``, ``stopping``, ``serial``, and ``outbox`` if there is one. It must be thread-safe.
+        health: returns ``stuck``, ``stopping``, ``serial``, and ``outbox`` and ``failing`` if they apply. It must be
+            thread-safe.
     """
 
     def __init__(
@@ -73,7 +74,7 @@ class Heartbeat:
         dispatcher: Dispatcher,
         declarer: Declarer,
         poll_ms: int,
-        health: Callable[[], dict[str, str | bool | None]],
+        health: Callable[[], dict[str, Any]],
     ) -> None:
         self._dispatcher = dispatcher
         self._declarer = declarer
@@ -168,6 +169,11 @@ class Heartbeat:
                 details[id] = (lane, timeout_ms, progress_at and round((now() - progress_at) * 1_000))
         texts = {name: value[:MAX_PROBLEM_CHARS] for name, value in state.items() if isinstance(value, str)}
         times = {"running": running, "details": details, "age_ms": _age_ms(self._started_at)}
+        if "failing" in state:
+            times["failing"] = [
+                (step, round((now() - began_at) * 1_000), reason[:MAX_PROBLEM_CHARS])
+                for step, began_at, reason in state["failing"]
+            ]
         return self._process | self._settings | state | texts | times
 
     def _fill_batch(self, news: Iterator[Sequence[Entry | _Runs]]) -> bool:

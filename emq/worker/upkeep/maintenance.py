@@ -46,7 +46,8 @@ CLOCK_INTERVAL_S = 30.0
 """How long ticks rely on the timer for the next repeat before one reads the server's clock again. That corrects the
 timer if the clocks have drifted apart, or if the server's clock has been set."""
 
-_CHECKING, _REAPING, _PROMOTING, _FIRING = "checking the queue", "reaping", "promoting", "firing repeats"
+_CHECKING, _FIRING = "checking the queue", "firing repeats"
+_REAPING, _PROMOTING = "reaping expired leases", "promoting delayed jobs"
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -218,9 +219,10 @@ class Maintenance:
                 self._queue, waits=self._waiting.relies_on_ticks, copies=copies, awaited_ms=awaited_ms
             )
         except Exception as error:  # an error here must not stop the worker
-            retry_s = self._retries.failed(_CHECKING, error)
+            is_refused = refuses_one_operation(error)  # the tick then takes every step without asking
+            retry_s = self._retries.failed(_CHECKING, error, stalls=not is_refused)
             self._waiting.on_tick(None)
-            if refuses_one_operation(error):
+            if is_refused:
                 return Needs()
             self._retry_at = time.monotonic() + retry_s
             return None

@@ -58,7 +58,9 @@ def install(site: Path) -> Path:
     return site
 
 
-@pytest.mark.parametrize("fault", ["deleted", "no file descriptors"])
+@pytest.mark.parametrize(
+    "fault", ["deleted", pytest.param("no file descriptors", marks=pytest.mark.thorough)]
+)
 async def test_a_worker_that_can_read_no_file_retries_delays_and_renews(
     work: Work, jobs: emq.Jobs, queue: str, tmp_path: Path, fault: str
 ) -> None:

@@ -7,7 +7,7 @@ import pytest
 from emq.connection.resp import ServerError
 from emq.monitoring.facts import Blocker, Jobs, Schedule, Streak, Suspect
 from emq.monitoring.findings import Kind
-from emq.monitoring.journal import Run
+from emq.monitoring.journal import FailingStep, Run
 from emq.monitoring.rules import judge
 from emq.queue.views import Failure
 from tests.emq.health.scenes import HOUR, MINUTE, NOW, SECOND, backlogs, lost, runs, scene, task, worker
@@ -43,6 +43,13 @@ def minutes(*jobs):
     )
 
 
+STALLED = 4 * MINUTE
+
+
+def refused(lasted):
+    return (FailingStep("claiming", NOW - lasted, "NOPERM no"),)
+
+
 INCIDENTS = {
     "hung_runs": {
         "in every slot": scene(worker(*runs(16)), due=84),
@@ -71,10 +78,25 @@ INCIDENTS = {
         ),
     },
     "blocked_lane": {"its first job keeps failing": blocked(4, 3, 2, 1)},
-    "stalled_queue": {"with free slots": scene(worker(), **backlogs(5, 5, 5, 5, 5, per_minute=0))},
+    "stalled_queue": {
+        "with free slots": scene(worker(), **backlogs(5, 5, 5, 5, 5, per_minute=0)),
+        "a delayed job is not promoted": scene(worker(), unpromoted_ms=STALLED + 1),
+        "an expired lease is not reaped": scene(worker(poll_ms=HOUR), worker(pid=2), lapsed=STALLED + 1),
+        "a long poll has passed twice": scene(worker(poll_ms=HOUR), lapsed=2 * HOUR + 1),
+        "an error explains it": scene(worker(failing=refused(STALLED + 1)), lapsed=HOUR, unpromoted_ms=HOUR),
+        "a step fails in several workers": scene(
+            *(worker(pid=pid, failing=refused(pid * MINUTE)) for pid in (1, 5, 6))
+        ),
+        "a new worker fails like the last": scene(worker(started_ms=NOW, failing=refused(0)), lapsed=HOUR),
+        "no worker has the outbox": scene(worker(), woken_ms=NOW - STALLED - 1),
+        "a lost lane explains the backlog": scene(
+            worker(), has_lost_lane=True, **backlogs(300, 600, 900, 1_200, 1_500)
+        ),
+    },
     "no_worker": {
         "jobs wait": scene(due=1, waited=31 * SECOND),
         "in an outbox": scene(woken_ms=NOW - MINUTE),
+        "in an outbox, for long": scene(woken_ms=NOW - HOUR),
         "a delayed job is overdue": scene(scheduled=1, overdue=61 * SECOND),
         "a lease has expired": scene(lapsed=61 * SECOND),
         "work was overdue before a shutdown": scene(overdue=HOUR, stopped_ms=NOW - SECOND),
@@ -106,7 +128,10 @@ INCIDENTS = {
         "it refuses heartbeats too": scene(lost(1, MINUTE), due=5, refusal=DISK_FAILED),
     },
     "refusing_server no_worker": {"it is full for lack of a worker": scene(due=5, refusal=FULL)},
-    "stuck_worker": {"it says so": scene(worker(stuck="blocked"), **backlogs(5, 5, 5, 5, 5, per_minute=0))},
+    "stuck_worker": {
+        "it says so": scene(worker(stuck="blocked"), **backlogs(5, 5, 5, 5, 5, per_minute=0)),
+        "so it reaps nothing": scene(worker(stuck="blocked"), lapsed=HOUR),
+    },
     "stalled_outbox": {"it says so": scene(worker(outbox_problem="no such table"))},
     "overdue_schedule": {
         "beside a worker": scene(worker(), schedules={"report": Schedule(NOW - 2 * MINUTE)})
@@ -119,6 +144,13 @@ INCIDENTS = {
 }
 
 HEALTHY = {
+    "steps are four minutes late": scene(
+        worker(failing=refused(STALLED)), unpromoted_ms=STALLED, lapsed=STALLED, woken_ms=NOW - STALLED
+    ),
+    "a new worker is catching up": scene(worker(started_ms=NOW - 30 * SECOND), unpromoted_ms=HOUR),
+    "the worker whose step failed was lost": scene(
+        worker(), worker(pid=2, alive=False, failing=refused(HOUR))
+    ),
     "a long run is usual for its task": scene(worker(*runs(16)), due=84, usual_ms={"sync": 3 * MINUTE}),
     "a long run is usual for its schedule": scene(
         worker(*runs(1)),
@@ -215,6 +247,11 @@ def test_an_incident_is_a_problem(kinds, facts):
 @pytest.mark.parametrize("situation", HEALTHY)
 def test_a_healthy_situation_is_at_most_a_notice(situation):
     assert [finding for finding in judge(HEALTHY[situation]) if finding.urgent] == []
+
+
+@pytest.mark.parametrize(("lasted", "count"), [(5 * SECOND, 0), (6 * SECOND, 1)])
+def test_a_step_that_has_failed_for_more_than_a_moment_is_a_notice(lasted, count):
+    assert [each.kind for each in judge(scene(worker(failing=refused(lasted))))] == [None] * count
 
 
 def test_every_kind_has_an_incident():

@@ -1,0 +1,63 @@
+"""Looks for the work that live workers leave undone. Each read is bounded, and a healthy queue needs few of them."""
+
+from __future__ import annotations
+
+from ..connection.resp import checked
+from ..ids import is_valid, parse
+from ..keys import Keyspace
+from ..queue.admin import SAMPLE_SIZE, parse_scores
+from ..queue.jobs import Queue
+from ..queue.lane_index import LaneIndex
+from ..scripts import script
+from .thresholds import STALLED_MS
+
+MAX_ACTIVE_JOBS = 10_000
+"""With more jobs in flight, lost lanes are not looked for, because that counts the jobs in flight of each lane."""
+
+
+async def read_unpromoted_ms(queue: Queue, now_ms: int) -> int:
+    """Return the longest time for which a delayed job has been due.
+
+    A job may be enqueued for a time in the past, so the time before its creation does not count.
+    """
+    earliest = await queue.conn.command("ZRANGE", Keyspace(queue.name).schedule, 0, 99, "WITHSCORES")
+    due_times = (max(due_ms, _created_ms(id)) for id, due_ms in parse_scores(earliest).items())
+    return now_ms - min(due_times, default=now_ms)
+
+
+async def has_lost_lane(queue: Queue, now_ms: int) -> bool:
+    """Return whether a lane with an old job could be served, but is missing from the ring, so that no claim finds it.
+
+    The candidates are a sample of the lanes that have jobs or a limit. A long ring is not searched: the workers then
+    have a backlog, and a lost lane is found once they have worked that off.
+
+    Source: lua/recount.lua
+    """
+    k = Keyspace(queue.name)
+    reads = [
+        ("LRANGE", k.ring, 0, SAMPLE_SIZE),
+        ("SSCAN", k.groups, 0, "COUNT", SAMPLE_SIZE),  # the same lanes each time, so that a finding lasts
+        ("HLEN", k.glimit),
+    ]
+    ring, (_, groups), limited_count = map(checked, await queue.conn.pipeline(reads))
+    if len(ring) > SAMPLE_SIZE:
+        return False
+    if 0 < limited_count <= SAMPLE_SIZE:  # the server may have lost `groups` too
+        groups = [*groups, *await queue.conn.command("HKEYS", k.glimit)]
+    absent = [*filter(is_valid, (group.decode(errors="replace") for group in set(groups).difference(ring)))]
+    heads = await LaneIndex(queue.conn, k).on_each("ZRANGE", absent, 0, 0)
+    unserved = [
+        group
+        for group, ids in zip(absent, heads, strict=True)
+        if ids and now_ms - _created_ms(ids[0]) > STALLED_MS
+    ]
+    if not unserved:
+        return False
+    # This is the dry run of `emq repair`. It excuses the lanes that are paused, resting, blocked or at their limit.
+    lost_count, _ = await queue.conn.run(script("recount"), (k.active, k.ring, k.base), ("dry", *unserved))
+    return bool(lost_count)
+
+
+def _created_ms(member: bytes) -> int:
+    id = member.decode(errors="replace")
+    return parse(id).unix_ms if is_valid(id) else 0

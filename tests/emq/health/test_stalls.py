@@ -1,0 +1,463 @@
+"""Each stage of a job is broken beside a live worker. The operator is told of that, and of no healthy queue."""
+
+from __future__ import annotations
+
+import asyncio
+import subprocess
+import sys
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from datetime import timedelta
+from functools import partial
+from typing import Any
+
+import pytest
+import sqlalchemy as sa
+
+import emq
+from emq import console
+from emq.keys import wake_key
+from emq.monitoring.journal import HOUR_MS, MINUTE_MS
+from emq.monitoring.metrics import fleet_metrics
+from tests.emq.control.command import run_here
+from tests.emq.control.console import get, words
+from tests.emq.health.stage import OTHER_QUEUE, QUEUE, Stage
+from tests.emq.journals import add_worker, problems
+from tests.support import releases
+from tests.support.releases import NEW, OLD
+from tests.support.steps import age_calls, extend_now
+from tests.support.waiting import until
+
+pytestmark = pytest.mark.slow
+
+LANE = emq.group("CUS", 1)
+HOUR = timedelta(hours=1)
+WORKERS, REPAIR = f"emq workers {QUEUE}", f"emq repair {QUEUE} --apply"
+
+
+async def nothing() -> None: ...
+
+
+@dataclass
+class Fault:
+    """A fault in progress.
+
+    Attributes:
+        job: the job that it holds up.
+        end: removes the cause. By default, the workers get their permissions back.
+        each_minute: what the application does meanwhile.
+    """
+
+    job: Any
+    end: Callable[[], Awaitable[object]] = nothing
+    each_minute: Callable[[], Awaitable[object]] = nothing
+
+
+def app_with_task(stage: Stage, function: Any = nothing, outbox: Any = None, **options: Any) -> Any:
+    app = stage.app(outbox=outbox)
+    return app, app.task(**{"queue": QUEUE, "name": "send"} | options)(function)
+
+
+def outbox_of(stage: Stage) -> tuple[sa.Engine, Any]:
+    engine, metadata = sa.create_engine(f"sqlite:///{stage.server.folder}/shop.db"), sa.MetaData()
+    stage.stack.callback(engine.dispose)
+    outbox = emq.sqlalchemy.Outbox(engine, metadata)
+    metadata.create_all(engine)
+    return engine, outbox
+
+
+async def commit(stage: Stage, engine: sa.Engine, task: Any, **options: Any) -> Any:
+    """Enqueue a job in a transaction, and wait until the producer has told the server."""
+
+    def enqueue() -> Any:
+        with engine.begin() as connection:
+            return task.using(transaction=connection, **options).enqueue()
+
+    handle = await asyncio.to_thread(enqueue)
+    await until(lambda: stage.conn.command("EXISTS", wake_key(QUEUE)))
+    return handle
+
+
+async def run_command(stage: Stage, command: str, code: int = 0) -> str:
+    arguments = (*command.split()[1:], "--url", stage.server.url)
+    return " ".join((await asyncio.to_thread(run_here, arguments, "", code)).stdout.split())
+
+
+async def no_relay(stage: Stage) -> Fault:
+    engine, outbox = outbox_of(stage)
+    app, send = app_with_task(stage, outbox=outbox)
+    await stage.start(app_with_task(stage)[0])
+    return Fault(await commit(stage, engine, send), partial(stage.start, app))
+
+
+async def lost_keys(stage: Stage, *names: str) -> Fault:
+    app, send = app_with_task(stage, limit=2)
+    other = app.task(queue=QUEUE, name="other")(nothing)
+    first = await stage.start(app)
+    await until(lambda: stage.conn.command("HLEN", stage.keys.glimit))  # a new limit would restore the lane
+    await stage.stop(first)
+    jobs = [await send.aenqueue() for _ in range(20)]
+    assert await stage.conn.command("DEL", *(stage.keys.base + name for name in names)) == len(names)
+    await stage.start(app)
+    return Fault(jobs[-1], partial(run_command, stage, REPAIR), other.aenqueue)
+
+
+async def lost_resting_set(stage: Stage) -> Fault:
+    app, send = app_with_task(stage, rate=(1, timedelta(minutes=2)))
+    await stage.start(app)
+    await (await send.aenqueue()).result()
+    job = await send.aenqueue()
+    await until(lambda: stage.conn.command("DEL", stage.keys.resting))
+    return Fault(job, partial(run_command, stage, REPAIR))
+
+
+async def lane_counts_a_job_that_is_gone(stage: Stage) -> Fault:
+    app, send = app_with_task(stage)
+    await stage.queue.lanes.limit(LANE, 1)
+    _, job = [await send.using(lane=LANE).aenqueue() for _ in range(2)]
+    await stage.queue.lanes.claim_any(1)
+    await stage.conn.command("DEL", stage.keys.active)
+    await stage.start(app)
+    return Fault(job, partial(run_command, stage, REPAIR))
+
+
+async def forbidden(stage: Stage, script: str, delay: timedelta | None = None, **options: Any) -> Fault:
+    app, send = app_with_task(stage, **options)
+    stage.forbid_script(script)
+    await stage.start(app)
+    return Fault(await (send.using(delay=delay) if delay else send).aenqueue())
+
+
+async def schedule_is_refused(stage: Stage) -> Fault:
+    app, send = app_with_task(stage, every=HOUR)
+    stage.forbid_script("repeat_register")
+    await stage.start(app)
+    return Fault(await send.aenqueue())
+
+
+async def lease_is_not_reaped(stage: Stage) -> Fault:
+    app, send = app_with_task(stage)
+    job = await send.aenqueue()
+    await stage.queue.claim()  # by a worker that then crashes
+    stage.forbid_script("reap")
+    await stage.start(app)
+    return Fault(job)
+
+
+async def lease_is_not_extended(stage: Stage) -> Fault:
+    async def export() -> None:
+        await may_end.wait()
+
+    async def end() -> None:
+        await extend_now(worker)
+        may_end.set()
+
+    may_end, (app, send) = asyncio.Event(), app_with_task(stage, export)
+    stage.forbid_script("extend_locks")
+    worker, job = await stage.start(app, lease_ms=HOUR_MS), await send.aenqueue()
+    await until(lambda: worker.stats.running)
+    await extend_now(worker)
+    return Fault(job, end, partial(extend_now, worker))
+
+
+async def outcome_is_refused(stage: Stage, script: str) -> Fault:
+    """Each job runs again when its lease has expired, so every handler returns, and no job waits."""
+
+    async def send_once(job: emq.HeldJob) -> None:
+        if script == "retry" and not has_ended:
+            raise ConnectionError
+
+    async def enqueue() -> Any:
+        refused_count, job = worker.stats.refused, await send.aenqueue()
+        await until(lambda: worker.stats.refused > refused_count)
+        return job
+
+    async def end() -> None:
+        has_ended.append(True)
+
+    has_ended: list[bool] = []
+    app, send = app_with_task(stage, send_once, attempts=99)
+    stage.forbid_script(script)
+    worker = await stage.start(app)
+    return Fault(await enqueue(), end, enqueue)
+
+
+async def hook_is_refused(stage: Stage) -> Fault:
+    async def die() -> None:
+        raise emq.Dead("no such address")
+
+    async def hook() -> None:
+        has_run.set()
+
+    has_run, (app, cleanup) = asyncio.Event(), app_with_task(stage, hook, queue=OTHER_QUEUE)
+    stage.forbid_other_queues()
+    dying = app.task(queue=QUEUE, name="die", on_dead=cleanup)(die)
+    await stage.start(app)
+    await dying.aenqueue()
+    return Fault(has_run, partial(stage.start, app, OTHER_QUEUE))
+
+
+async def parent_is_refused(stage: Stage) -> Fault:
+    app, child = app_with_task(stage)
+    parent = app.task(queue=OTHER_QUEUE, name="total")(nothing)
+    stage.forbid_other_queues()
+    await stage.start(app)
+    return Fault(
+        await parent.prepare().after(child.prepare()).aenqueue(), partial(stage.start, app, OTHER_QUEUE)
+    )
+
+
+def row(name: str, fault: Any, cause: str, command: str = WORKERS, release: Any = NEW) -> Any:
+    return pytest.param(fault, cause, command, release, id=name)
+
+
+LOST = "lost track of their lane"
+delayed = partial(forbidden, script="promote", delay=timedelta(seconds=30))
+ROWS = [
+    row("outbox: no worker has it", no_relay, "none of its workers has that outbox"),
+    row("waiting: the ring is lost", lambda stage: lost_keys(stage, "ring"), LOST, REPAIR),
+    row("waiting: the groups are lost too", lambda stage: lost_keys(stage, "ring", "groups"), LOST, REPAIR),
+    row("waiting: the resting lanes are lost", lost_resting_set, LOST, REPAIR),
+    row("waiting: a lane's count is wrong", lane_counts_a_job_that_is_gone, LOST, REPAIR),
+    row("waiting: claims are refused", partial(forbidden, script="claim"), "claiming fails"),
+    row("delayed: promotion is refused", delayed, "promoting delayed jobs fails"),
+    row("delayed: the previous release does not promote", delayed, "no worker has promoted", release=OLD),
+    row("delayed: a schedule is refused", schedule_is_refused, "registering schedules fails"),
+    row("claimed: a start is refused", partial(forbidden, script="start", attempts=1), "starting jobs fails"),
+    row("claimed: an extension is refused", lease_is_not_extended, "extending leases fails"),
+    row("claimed: reaping is refused", lease_is_not_reaped, "reaping expired leases fails"),
+    row("claimed: the previous release does not reap", lease_is_not_reaped, "has requeued", release=OLD),
+    row("settled: completion is refused", partial(outcome_is_refused, script="complete"), "outcomes of jobs"),
+    row("settled: a retry is refused", partial(outcome_is_refused, script="retry"), "outcomes of jobs"),
+    row("hook: its queue is forbidden", hook_is_refused, "on_dead tasks of dead jobs fails"),
+    row("parent: its queue is forbidden", parent_is_refused, "results to parent queues fails"),
+]
+
+
+async def has_finished(stage: Stage, job: Any) -> bool:
+    if isinstance(job, asyncio.Event):
+        return job.is_set()
+    return "completed" in [await stage.conn.queue(name).admin.state(job.id) for name in (QUEUE, OTHER_QUEUE)]
+
+
+@pytest.mark.sampled(5)
+@pytest.mark.parametrize(("begin", "cause", "command", "release"), ROWS)
+async def test_a_stall_is_reported_with_its_cause_until_it_ends(stage: Stage, begin, cause, command):
+    async def stalls() -> list[Any]:
+        return [each for each in await stage.problems() if each.kind == "stalled_queue"]
+
+    async def are_failing() -> bool:
+        return any(worker.failing for worker in (await stage.status()).workers)
+
+    fault, has_error = await begin(stage), cause.endswith(("fails", "outcomes of jobs"))
+    for minute in range(1, 7):
+        await stage.pass_a_minute()
+        await fault.each_minute()
+        if has_error:
+            await until(are_failing)
+            assert "All is well" not in (await stage.status()).summary
+        if minute <= 3:
+            assert await stalls() == []
+
+    (problem,) = await until(stalls)
+    assert (cause in problem.message, "NOPERM" in problem.message) == (True, has_error), problem.message
+    assert problem.command() == command
+
+    stage.allow_everything()
+    await fault.end()
+    for _ in range(2):  # a job whose outcome was refused runs again when its lease has expired
+        await stage.pass_a_minute()
+    await until(lambda: has_finished(stage, fault.job))
+    await until(stalls, holds=lambda found: not found)
+
+
+@pytest.mark.parametrize(
+    ("begin", "advice"),
+    [(delayed, "NOPERM"), (lambda stage: lost_keys(stage, "ring"), REPAIR)],
+    ids=["a failing step", "a lost lane"],
+)
+async def test_a_stall_reaches_the_command_the_console_and_prometheus(stage: Stage, begin, advice):
+    await begin(stage)
+    for _ in range(6):
+        await stage.pass_a_minute()
+        if begin is delayed:
+            await until(stage.status, holds=lambda status: status.workers[0].failing)
+    (problem,) = await until(stage.problems)
+
+    site = console.Site(stage.conn, [QUEUE])
+    await site.known.sample_all()
+    for output in (await run_command(stage, "emq queues --check", 1), words(await get(site, "queue"))):
+        assert (problem.message in output, advice in output) == (True, True), output
+    (gauge,) = [metric for metric in await fleet_metrics(stage.queue) if metric.name == "emq_problems"]
+    assert [labels for labels, count in gauge.samples.items() if count] == [(QUEUE, "stalled_queue")]
+    if begin is delayed:
+        assert advice in await run_command(stage, WORKERS)
+        assert advice in words(await get(site, "workers"))
+
+
+@pytest.mark.thorough
+async def test_the_previous_release_reads_a_heartbeat_that_names_a_failing_step(stage: Stage):
+    await forbidden(stage, "claim")
+    await until(stage.status, holds=lambda status: status.workers[0].failing)
+    releases.require(OLD)
+
+    command = [sys.executable, "-m", "emq", "queues", "--url", stage.server.url]
+    done = await asyncio.to_thread(subprocess.run, command, cwd=OLD.root, capture_output=True, text=True)
+
+    assert "1 worker finished 0 jobs" in done.stdout, done.stderr
+
+
+async def test_a_job_for_a_time_in_the_past_is_late_only_since_its_creation(jobs: emq.Queue):
+    await add_worker(jobs)
+    await jobs.enqueue_at(id := emq.mint("JOB"), b"", emq.parse(id).unix_ms - HOUR_MS)
+
+    assert (await jobs.admin.ages()).overdue >= HOUR_MS
+    assert await problems(jobs) == []
+
+
+# Healthy situations
+
+
+async def busy(stage: Stage, count: int, concurrency: int = 16, **options: Any) -> tuple[Any, Any]:
+    """Start a worker on jobs that never end, but have a timeout. Return the app and the worker."""
+
+    async def export() -> None:
+        await asyncio.Event().wait()
+
+    app, send = app_with_task(stage, export, timeout=10 * HOUR, **options)
+    worker = await stage.start(app, lease_ms=HOUR_MS, concurrency=concurrency)
+    for _ in range(count):
+        await send.using(lane=LANE).aenqueue() if not options else await send.aenqueue()
+    await until(lambda: worker.stats.running)
+    age_calls(worker, 600)
+    return app, worker
+
+
+async def a_backlog_behind_long_jobs(stage: Stage) -> None:
+    await busy(stage, 40, concurrency=2)
+
+
+async def a_limit_in_use(stage: Stage) -> None:
+    await busy(stage, 9, limit=2)
+
+
+async def a_low_priority(stage: Stage) -> None:
+    app, _ = await busy(stage, 40, concurrency=2, priority=5)
+    await app.task(queue=QUEUE, name="digest", priority=-5)(nothing).aenqueue()
+
+
+async def a_paused_queue(stage: Stage) -> None:
+    app, send = app_with_task(stage)
+    await stage.queue.admin.pause()
+    await send.using(lane=LANE).aenqueue()
+    await send.using(delay=timedelta(seconds=30)).aenqueue()
+    await stage.start(app)
+
+
+async def a_queue_s_rate(stage: Stage) -> None:
+    app, send = app_with_task(stage)
+    await stage.queue.admin.rate(1, per_ms=HOUR_MS)
+    for _ in range(3):
+        await send.using(lane=LANE).aenqueue()
+    await stage.start(app)
+
+
+async def paused_resting_blocked_and_empty_lanes(stage: Stage) -> None:
+    app, send = app_with_task(stage)
+    lanes, (paused, resting, blocked, empty) = stage.queue.lanes, (emq.group("CUS", n) for n in range(4))
+    await lanes.pause(paused)
+    await lanes.rate(resting, 1, per_ms=HOUR_MS)
+    for lane in (blocked, empty):
+        await lanes.limit(lane, 1, ordered=True)
+    await send.using(lane=blocked).aenqueue()
+    (first,) = await lanes.claim_any(1)
+    await lanes.delay(first.id, first.token, delay_ms=HOUR_MS)
+    for lane in 2 * (paused, resting, blocked):
+        await send.using(lane=lane).aenqueue()
+    await stage.conn.command("SADD", stage.keys.groups, empty)  # as if another client had removed its jobs
+    await stage.start(app)
+    await until(lambda: stage.conn.command("LLEN", stage.keys.ring), holds=lambda length: not length)
+
+
+async def a_long_poll(stage: Stage) -> None:
+    app, send = app_with_task(stage)
+    await send.aenqueue()
+    await stage.queue.claim()  # by a worker that then crashes
+    await send.using(delay=timedelta(seconds=50)).aenqueue()
+    await stage.start(app, beat_ms=10 * MINUTE_MS)
+
+
+async def a_deploy(stage: Stage) -> Callable[[], Awaitable[None]]:
+    async def replace_worker() -> None:
+        await stage.stop(workers.pop())
+        await send.using(delay=timedelta(seconds=10)).aenqueue()
+        await send.aenqueue()
+        workers.append(await stage.start(app))
+
+    app, send = app_with_task(stage, limit=2)
+    workers = [await stage.start(app)]
+    return replace_worker
+
+
+async def an_account_that_cannot_wait_or_tick(stage: Stage) -> None:
+    stage.forbid_script("tick")
+    stage.forbid_command("blpop")
+    app, send = app_with_task(stage)
+    await stage.start(app)
+    job = await send.aenqueue()
+    await until(lambda: has_finished(stage, job))
+
+
+async def a_relay_in_the_worker_of_another_queue(stage: Stage) -> None:
+    engine, outbox = outbox_of(stage)
+    app, send = app_with_task(stage, outbox=outbox, queue=OTHER_QUEUE)
+    await stage.start(app_with_task(stage)[0])
+    job = await commit(stage, engine, send, queue=QUEUE)
+    await stage.start(app, OTHER_QUEUE)
+    await until(lambda: has_finished(stage, job))
+    await until(lambda: stage.conn.command("EXISTS", wake_key(QUEUE)), holds=lambda exists: not exists)
+
+
+async def a_relay_that_takes_no_token(stage: Stage) -> None:
+    engine, outbox = outbox_of(stage)
+    app, send = app_with_task(stage, outbox=outbox)
+    stage.forbid_command("blpop")
+    await commit(stage, engine, send)
+    await stage.start(app)
+
+
+ON_BOTH_RELEASES = (
+    a_backlog_behind_long_jobs,
+    a_limit_in_use,
+    a_low_priority,
+    a_paused_queue,
+    a_queue_s_rate,
+    paused_resting_blocked_and_empty_lanes,
+    a_long_poll,
+    a_deploy,
+)
+ON_THIS_RELEASE = (
+    an_account_that_cannot_wait_or_tick,
+    a_relay_in_the_worker_of_another_queue,
+    a_relay_that_takes_no_token,
+)
+
+
+@pytest.mark.sampled(3)
+@pytest.mark.parametrize(
+    ("begin", "release"),
+    [
+        *(pytest.param(each, NEW, id=each.__name__) for each in ON_BOTH_RELEASES + ON_THIS_RELEASE),
+        *(
+            pytest.param(each, OLD, id=f"{each.__name__}-previous", marks=pytest.mark.thorough)
+            for each in ON_BOTH_RELEASES
+        ),
+    ],
+)
+async def test_a_healthy_queue_is_not_stalled(stage: Stage, begin):
+    each_minute = await begin(stage) or nothing
+    for _ in range(6):
+        await stage.pass_a_minute()
+        await each_minute()
+        status = await stage.status()
+        assert (status.problems, [worker.failing for worker in status.workers]) == ([], [()])
