@@ -9,6 +9,7 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from emq.monitoring.facts import take_snapshot
+from emq.monitoring.status import Status
 from tests.emq.control.command import lines, run_here
 from tests.emq.journals import add_worker
 
@@ -46,7 +47,7 @@ async def queues(server, *options: str, code: int = 0):
     ["lost", *(pytest.param(each, marks=pytest.mark.thorough) for each in ("waiting", "paused", "resting"))],
 )
 async def test_a_check_of_100_000_lanes_sends_at_most_twice_the_commands_of_1_000(own_valkey, state):
-    costs = []
+    costs, library_costs = [], []
     async with emq.connect(own_valkey.url) as conn:
         for lanes in (1_000, 100_000):
             fill(own_valkey, lanes, state)
@@ -54,9 +55,13 @@ async def test_a_check_of_100_000_lanes_sends_at_most_twice_the_commands_of_1_00
             own_valkey.command("CONFIG", "RESETSTAT")
             done = await queues(own_valkey, "--check", "--seconds", "60", code=int(state == "lost"))
             costs.append(sum(own_valkey.calls().values()))  # those inside scripts too
+            own_valkey.command("CONFIG", "RESETSTAT")
+            await Status.read([conn.queue("mail")])  # as the metrics and an application check
+            library_costs.append(sum(own_valkey.calls().values()))
             assert (f"{lanes:,}" in done.stdout, "estimated" in done.stdout) == (True, lanes > 1_000)
 
     assert costs[1] <= 2 * costs[0]
+    assert library_costs[1] <= 2 * library_costs[0]
 
 
 async def test_only_a_check_that_prints_for_a_person_estimates_the_waiting_jobs(own_valkey):

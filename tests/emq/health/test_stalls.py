@@ -46,11 +46,13 @@ class Fault:
         job: the job that it holds up.
         end: removes the cause. By default, the workers get their permissions back.
         each_minute: what the application does meanwhile.
+        minutes_to_end: how long the job and the finding remain after that. Most go at once.
     """
 
     job: Any
     end: Callable[[], Awaitable[object]] = nothing
     each_minute: Callable[[], Awaitable[object]] = nothing
+    minutes_to_end: int = 0
 
 
 def app_with_task(stage: Stage, function: Any = nothing, outbox: Any = None, **options: Any) -> Any:
@@ -179,7 +181,7 @@ async def outcome_is_refused(stage: Stage, script: str) -> Fault:
     app, send = app_with_task(stage, send_once, attempts=99)
     stage.forbid_script(script)
     worker = await stage.start(app)
-    return Fault(await enqueue(), end, enqueue)
+    return Fault(await enqueue(), end, enqueue, minutes_to_end=2)
 
 
 async def hook_is_refused(stage: Stage) -> Fault:
@@ -262,10 +264,11 @@ async def test_a_stall_is_reported_with_its_cause_until_it_ends(stage: Stage, be
     (problem,) = await until(stalls)
     assert (cause in problem.message, "NOPERM" in problem.message) == (True, has_error), problem.message
     assert problem.command() == command
+    assert await stalls()  # a check repairs nothing
 
     stage.allow_everything()
     await fault.end()
-    for _ in range(2):  # a job whose outcome was refused runs again when its lease has expired
+    for _ in range(fault.minutes_to_end):
         await stage.pass_a_minute()
     await until(lambda: has_finished(stage, fault.job))
     await until(stalls, holds=lambda found: not found)
@@ -350,6 +353,7 @@ async def a_paused_queue(stage: Stage) -> None:
     app, send = app_with_task(stage)
     await stage.queue.admin.pause()
     await send.using(lane=LANE).aenqueue()
+    await stage.conn.command("DEL", stage.keys.ring)  # that matters only once the queue is resumed
     await send.using(delay=timedelta(seconds=30)).aenqueue()
     await stage.start(app)
 
