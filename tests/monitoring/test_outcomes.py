@@ -198,3 +198,14 @@ async def test_a_standby_is_a_problem_only_if_no_bot_of_the_deployment_polls(sto
     rows = [heartbeat("bot", **{"state": "standby", **bot}, pid=pid) for pid, bot in enumerate(bots)]
     await store.transact(lambda tx: heartbeats.record(tx, rows))
     assert list(await Traffic(store).problems()) == ["diverted updates"] * is_reported
+
+
+@pytest.mark.parametrize(("started_s", "level"), [([60], Level.NOTE), ([60, 3_600], Level.FAILED)])
+async def test_a_new_process_excuses_a_backlog_only_if_its_role_has_no_older_one(store, started_s, level):
+    rows = [heartbeat("notifier", started_s=age_s, pid=age_s) for age_s in started_s]
+    await store.transact(lambda tx: heartbeats.record(tx, rows))
+    traffic = Traffic(store)
+    for _ in range(3):
+        traffic.reply(300, is_sent=False)
+    await traffic.problems()
+    assert {each.level for each in await check_outcomes(store, None, NOW)} == {Level.OK, level}

@@ -17,6 +17,7 @@ from codemojex.cli.doctor.checks import run_checks
 from codemojex.miniapp import serializers
 from codemojex.monitoring import metrics
 from codemojex.monitoring.findings import Level
+from codemojex.monitoring.queries.outcomes import Outcomes
 from codemojex.texts import Texts
 from tests.monitoring.alerts.players import Scene
 from tests.support.waiting import until
@@ -227,3 +228,36 @@ async def test_the_work_finishes_by_itself(stage, fault, action):
             await page.until(lambda page=page: page.board.guesses and page.last.exact is not None)
         await scene.game.rest()
         assert await scene.wait(6) == []
+
+
+async def test_guesses_in_the_app_do_not_hide_that_chat_is_unserved(stage):
+    async with stage() as scene:
+        scene.fail_sends(400)
+        await scene.type_guess()
+        await scene.game.rest()
+        await scene.use_app()
+        await scene.game.rest()
+        assert "🔴 missing replies" in "".join(await scene.wait(3))
+
+
+async def test_a_slow_clock_is_logged_for_a_single_player(stage):
+    async with stage() as scene:
+        del scene.players[1:]
+        await slow_clock(scene)
+        await scene.use_app()
+        assert "miniapp.clock_slow" in str(scene.game.log.at_least("warning"))
+
+
+async def test_the_mini_app_check_is_not_counted_as_a_refused_request(stage):
+    async with stage() as scene:
+        await scene.wait(1)
+        assert scene.parts.miniapp.stats.responses["static", 200] > 0
+        assert not scene.parts.miniapp.stats.errors
+
+
+async def test_the_operator_is_told_if_outcomes_cannot_be_checked(stage):
+    async with stage() as scene:
+        scene.patch.setattr(Outcomes, "read", raises(KeyError))
+        assert "🟡 outcomes: cannot be checked" in "".join(await scene.wait(3))
+        await scene.heal()
+        assert "✅ outcomes" in "".join(await scene.wait(3))
