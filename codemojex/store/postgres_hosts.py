@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import partial
-from typing import Any
+from typing import Any, Self
 from weakref import WeakSet
 
 import psycopg
@@ -95,11 +95,17 @@ def create_blocking_engine(url: URL, **engine_options: Any) -> Engine:
             raise StoreDown(describe_outage(error, url)) from None
     engine = create_engine(url, **engine_options)
 
-    @event.listens_for(engine, "handle_error")
-    def explain_refused_write(context: Any) -> None:
-        if isinstance(context.original_exception, psycopg.errors.ReadOnlySqlTransaction):
-            context.original_exception.__cause__ = primary_error
+    class ExplainingCursor(psycopg.Cursor[Any]):
+        """Sets the cause of a refused write. An engine's own listener would miss a restore, which uses the driver."""
 
+        def execute(self, *args: Any, **kwargs: Any) -> Self:
+            try:
+                return super().execute(*args, **kwargs)
+            except psycopg.errors.ReadOnlySqlTransaction as error:
+                raise error from primary_error
+
+    if primary_error:
+        event.listen(engine, "connect", lambda driver, _: setattr(driver, "cursor_factory", ExplainingCursor))
     return postgres.require_unicode(engine)
 
 
