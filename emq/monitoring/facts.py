@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from ..connection.resp import ServerError, checked
 from ..errors import ServerRefused
 from ..keys import Keyspace, wake_key
-from ..queue.admin import SAMPLE_SIZE, parse_scores
+from ..queue.admin import parse_scores
 from ..queue.jobs import Queue
 from ..queue.lane_index import LaneIndex
 from ..queue.search import Search
@@ -30,6 +30,9 @@ MAX_REPEATS = 1_000
 
 MAX_SUSPECTS = 100
 """How many jobs in each state are examined for crash records."""
+
+ESTIMATE_LANES = 300
+"""From how many lanes the waiting jobs and their age are estimated, if one call cannot count them all."""
 
 CONFIRM_AFTER_S = 0.25
 """A worker without heartbeats is invisible between two jobs, so a queue that looks abandoned is read twice."""
@@ -193,12 +196,14 @@ async def take_snapshot(queue: Queue, *, is_exact: bool = True) -> Snapshot:
     """
     admin, lanes, k = queue.admin, queue.lanes, Keyspace(queue.name)
     counts = await (admin.counts() if is_exact else admin._count_at_once())
-    ages, controls = await admin.ages(), await admin.steering()
-    if is_estimate := counts.in_lanes < 0:
+    is_estimate = counts.in_lanes < 0
+    ages = await (admin._ages(ESTIMATE_LANES) if is_estimate else admin.ages())
+    controls = await admin.steering()
+    if is_estimate:
         index = LaneIndex(queue.conn, k)
         in_ring = await queue.conn.command("LLEN", k.ring)  # EchoMQ's producers do not write `groups`
-        counts = replace(counts, in_lanes=max(await index.estimate_jobs(k.groups, SAMPLE_SIZE), in_ring))
-        held = await index.estimate_jobs(k.paused, SAMPLE_SIZE)
+        counts = replace(counts, in_lanes=max(await index.estimate_jobs(k.groups, ESTIMATE_LANES), in_ring))
+        held = await index.estimate_jobs(k.paused, ESTIMATE_LANES)
     else:
         held = sum((await lanes.depths(await lanes.parked())).values()) if counts.in_lanes else 0
     return Snapshot(time.time(), counts, ages, *controls, held, is_estimate)

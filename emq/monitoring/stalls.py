@@ -34,14 +34,14 @@ async def has_lost_lane(queue: Queue, now_ms: int) -> bool:
     Source: lua/recount.lua
     """
     k = Keyspace(queue.name)
+    if await queue.conn.command("LLEN", k.ring) > SAMPLE_SIZE:
+        return False
     reads = [
-        ("LRANGE", k.ring, 0, SAMPLE_SIZE),
+        ("LRANGE", k.ring, 0, SAMPLE_SIZE - 1),
         ("SSCAN", k.groups, 0, "COUNT", SAMPLE_SIZE),  # the same lanes each time, so that a finding lasts
         ("HLEN", k.glimit),
     ]
     ring, (_, groups), limited_count = map(checked, await queue.conn.pipeline(reads))
-    if len(ring) > SAMPLE_SIZE:
-        return False
     if 0 < limited_count <= SAMPLE_SIZE:  # the server may have lost `groups` too
         groups = [*groups, *await queue.conn.command("HKEYS", k.glimit)]
     absent = [*filter(is_valid, (group.decode(errors="replace") for group in set(groups).difference(ring)))]

@@ -125,6 +125,10 @@ class Admin:
 
     async def ages(self) -> Ages:
         """Return the age of the oldest job in each state."""
+        return await self._ages(SAMPLE_SIZE)
+
+    async def _ages(self, lane_count: int) -> Ages:
+        """Return the ages, examining at most ``lane_count`` lanes from each key that lists lanes."""
         k = self._keys
         pending, dead, active, scheduled, time_reply, ring, resting, waiting, parents = await self._pipeline(
             ("ZRANGE", k.pending, 0, 0),
@@ -132,9 +136,9 @@ class Admin:
             ("ZRANGE", k.active, 0, SAMPLE_SIZE - 1, "WITHSCORES"),
             ("ZRANGE", k.schedule, 0, SAMPLE_SIZE - 1, "WITHSCORES"),
             ("TIME",),
-            ("LRANGE", k.ring, 0, SAMPLE_SIZE - 1),
-            ("ZRANGE", k.resting, 0, SAMPLE_SIZE - 1),
-            ("SRANDMEMBER", k.groups, SAMPLE_SIZE),
+            ("LRANGE", k.ring, 0, lane_count - 1),
+            ("ZRANGE", k.resting, 0, lane_count - 1),
+            ("SRANDMEMBER", k.groups, lane_count),
             ("ZRANGE", k.parents, 0, 0),
         )
         now = int(time_reply[0]) * 1_000 + int(time_reply[1]) // 1_000
