@@ -43,6 +43,21 @@ async def game_on(route, folder, *, connections=8):
             yield pair, store
 
 
+@contextlib.asynccontextmanager
+async def checking(store):
+    """Yield a function that runs one round of the monitor's check, and returns its error."""
+    standby_check = StandbyCheck(store)
+
+    async def check():
+        await standby_check.refresh()
+        return standby_check.error
+
+    try:
+        yield check
+    finally:
+        await standby_check.close()
+
+
 def write(tx):
     deployment.claim_owner(tx, BOT_ID)
 
@@ -58,7 +73,7 @@ def has_waiting_commit(pair):
 
 @pytest.mark.parametrize("route", [Route.TWO_HOSTS, Route.POOLER])
 async def test_checks_and_commits_name_the_standby_until_it_returns(short_folder, route):
-    async with game_on(route, short_folder) as (pair, store), aclosing(StandbyCheck(store)) as check:
+    async with game_on(route, short_folder) as (pair, store), checking(store) as check:
         pair.new.stop()
 
         with pytest.raises(UncertainCommit, match=NAMES_THE_STANDBY):
@@ -69,33 +84,33 @@ async def test_checks_and_commits_name_the_standby_until_it_returns(short_folder
         await until(lambda: has_waiting_commit(pair))
         with pytest.raises(StoreDown, match=NAMES_THE_STANDBY):
             await require_commits(store)
-        assert "synchronous standby" in await check.run()
+        assert "synchronous standby" in await check()
 
         pair.new.start()
         await waiting_write
-        assert await check.run() == ""
+        assert await check() == ""
         await require_commits(store)
         query(pair.old, "DROP TABLE deployment")
-        assert await check.run() == ""  # this outage has another cause
+        assert await check() == ""  # this outage has another cause
 
 
 async def test_frozen_standby_is_found_while_nobody_plays_and_warnings_are_off(short_folder):
     async with (
         game_on(Route.TWO_HOSTS, short_folder) as (pair, store),
-        aclosing(StandbyCheck(store)) as check,
+        checking(store) as check,
     ):
         query(pair.old, "ALTER ROLE game SET client_min_messages = error")
         await store.aclose()
         pair.new.freeze()
 
-        assert "synchronous standby" in await check.run()
+        assert "synchronous standby" in await check()
 
 
 async def test_standby_is_named_while_waiting_commits_fill_the_pool(short_folder, monkeypatch):
     monkeypatch.setattr(standby, "_TIMEOUT_S", 0.1)
     async with (
         game_on(Route.TWO_HOSTS, short_folder, connections=1) as (pair, store),
-        aclosing(StandbyCheck(store)) as check,
+        checking(store) as check,
     ):
         pair.new.freeze()
         with pytest.raises(UncertainCommit):
@@ -103,9 +118,9 @@ async def test_standby_is_named_while_waiting_commits_fill_the_pool(short_folder
         waiting_write = asyncio.create_task(store.transact(write))
         await until(lambda: has_waiting_commit(pair))
 
-        assert "synchronous standby" in await check.run()
+        assert "synchronous standby" in await check()
         monkeypatch.setattr(standby, "_EVIDENCE_EXPIRY_S", 0)
-        assert await check.run() == ""
+        assert await check() == ""
 
         pair.new.thaw()
         await waiting_write
@@ -138,10 +153,10 @@ async def test_wait_that_ends_in_time_is_no_problem(short_folder, monkeypatch):
     monkeypatch.setattr(standby, "_TIMEOUT_S", 3_600)
     async with (
         game_on(Route.TWO_HOSTS, short_folder) as (pair, store),
-        aclosing(StandbyCheck(store)) as check,
+        checking(store) as check,
     ):
         pair.new.freeze()
-        checks = asyncio.gather(check.run(), require_commits(store))
+        checks = asyncio.gather(check(), require_commits(store))
         await until(lambda: len(has_waiting_commit(pair)) == 2)
         pair.new.thaw()
 

@@ -36,17 +36,21 @@ class StandbyCheck:
         self._store = store
         self._probe = Probe(lambda: store.transact(_prepare_commit), explain_error, _TIMEOUT_S)
 
-    async def run(self) -> str:
-        """Return the problem and its fix if commits wait for the standby, and otherwise an empty string."""
+    async def refresh(self) -> None:
+        """Try a commit, and wait a limited time for its outcome."""
         if self._store.file is None:
             await self._probe.refresh()
+
+    @property
+    def error(self) -> str:
+        """The problem and its fix if commits wait for the standby, and otherwise an empty string."""
         if not self._probe.error or self._store.last_standby_wait is None:
             return ""
         failed_at, message = self._store.last_standby_wait
         is_current = failed_at > max(self._probe.good_at or -math.inf, time.monotonic() - _EVIDENCE_EXPIRY_S)
         return message if is_current else ""
 
-    async def aclose(self) -> None:
+    async def close(self) -> None:
         """Cancel the running check."""
         await self._probe.close()
 
