@@ -109,14 +109,6 @@ def create_blocking_engine(url: URL, **engine_options: Any) -> Engine:
     return postgres.require_unicode(engine)
 
 
-def prefer_writable(url: URL) -> URL:
-    """Return a URL that leads to the writable one of several hosts. If none is writable, any host will do."""
-    try:
-        return _choose_blocking(url)[0]
-    except psycopg.Error:
-        return url
-
-
 def _choose_blocking(url: URL) -> tuple[URL, psycopg.Error | None]:
     """Return the URL of the chosen host alone, and its connection's `DeadlineConnection.primary_error`."""
     options = _connect_options(url)

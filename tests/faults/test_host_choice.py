@@ -114,6 +114,8 @@ async def test_refused_write_reports_why_the_primary_is_unavailable(pair, tmp_pa
     assert backups.back_up(url, tmp_path / "backup").format == "pg_dump"
     with pytest.raises(StoreDown, match="has no free connections"):
         revision.downgrade(url, to="0040")
+    with pytest.raises(StoreDown, match="has no free connections"):
+        backups.restore(url, tmp_path / "backup", replace=True)
 
     pair.old.stop()
     with pytest.raises(StoreDown, match=f"promote a standby.*{primary}"):

@@ -22,7 +22,7 @@ from codemojex.store import postgres, revision
 from codemojex.store.backups.errors import BadBackup, InUse, Unwritable
 from codemojex.store.driver_errors import Fault, classify_error, describe_outage, driver_message
 from codemojex.store.errors import StoreDown
-from codemojex.store.postgres_hosts import prefer_writable
+from codemojex.store.postgres_hosts import create_blocking_engine
 from codemojex.store.urls import database_url, display_url
 
 # How long to wait for a disconnecting client to release the database.
@@ -103,14 +103,12 @@ def transaction(url: URL, *, exclusive: bool = False) -> Iterator[Connection]:
     """
     options: dict[str, Any] = {"isolation_level": None, "timeout": DISCONNECT_TIMEOUT_S}
     if not sqlite_path(url):
-        url = prefer_writable(url)
         options = {name: value for name, value in postgres.CONNECT_OPTIONS.items() if name not in url.query}
         options["prepare_threshold"] = None
         # A server that is busy writing may stop reading for longer than this timeout.
         options.pop("tcp_user_timeout", None)
-    engine = create_engine(url, poolclass=NullPool, connect_args=options, hide_parameters=True)
-    if not sqlite_path(url):
-        postgres.require_unicode(engine)
+    create = create_engine if sqlite_path(url) else create_blocking_engine
+    engine = create(url, poolclass=NullPool, connect_args=options, hide_parameters=True)
     with translate_driver_errors(url), engine.begin() as tx:
         if tx.dialect.name == "postgresql":
             tx.exec_driver_sql("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
