@@ -17,6 +17,7 @@ from codemojex.monitoring.checks.data import data_findings
 from codemojex.monitoring.checks.machine import MachineChecks
 from codemojex.monitoring.checks.outcomes import check_outcomes
 from codemojex.monitoring.checks.progress import check_oldest_guesses, role_finding
+from codemojex.monitoring.checks.standby import StandbyCheck
 from codemojex.monitoring.findings import EarlyWarning, Finding, Level
 from codemojex.monitoring.parts import Parts
 from codemojex.monitoring.probe import Probe, explain_error
@@ -73,6 +74,7 @@ class Monitor:
             explain_error,
             _SERVER_TIMEOUT_S,
         )
+        self._standby = StandbyCheck(parts.store)
         self._queue = Probe(lambda: parts.queue.command("PING"), explain_error, _SERVER_TIMEOUT_S)
         self._status = Probe(lambda: read_status(parts.queue, settings), explain_error, _SERVER_TIMEOUT_S)
         self._outcomes = Probe(self._check_outcomes, explain_error, _SERVER_TIMEOUT_S)
@@ -94,7 +96,7 @@ class Monitor:
         finally:
             loop_task.cancel()
             stop_task.cancel()
-            probes = self.checks, self._database, self._queue, self._status, self._outcomes
+            probes = self.checks, self._database, self._standby, self._queue, self._status, self._outcomes
             closing = (probe.close() for probe in probes)
             await asyncio.gather(loop_task, stop_task, *closing, return_exceptions=True)
 
@@ -104,7 +106,7 @@ class Monitor:
 
     async def check(self) -> list[Finding]:
         """Run one round of checks, send the alerts that are due, and return the findings."""
-        servers = () if self._alerter is None else (self._database, self._queue, self._status)
+        servers = () if self._alerter is None else (self._database, self._standby, self._queue, self._status)
         await asyncio.gather(
             self.checks.refresh(), self._outcomes.refresh(), *(probe.refresh() for probe in servers)
         )
@@ -117,7 +119,7 @@ class Monitor:
             readiness.server_readiness("queue", self._queue.error, None), (), self._parts.bursts.failing_s()
         )
         findings += [
-            _server_finding("database", self._database.error),
+            _server_finding("database", self._standby.error or self._database.error),
             _server_finding("queue", queue.reason),
             _outcomes_finding(self._outcomes.error),
         ]

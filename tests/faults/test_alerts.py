@@ -25,10 +25,12 @@ import emq
 from codemojex.config.settings import read_settings
 from codemojex.monitoring.monitor import INTERVAL_S
 from codemojex.play.people.players import Person, upsert_player
+from codemojex.store import revision
 from codemojex.store.engine import open_store
 from tests.monitoring.makers import write_backup
 from tests.support.proxy import FaultProxy
 from tests.support.requirements import missing, require_program
+from tests.support.switchover import Route, replicated
 from tests.support.waiting import until
 from tests.system.deployment import GUESSES, TOKEN, Deployment, SimulatedUser
 
@@ -323,3 +325,22 @@ async def test_a_bot_that_starts_without_its_database_alerts_once(operator, own_
         await proxy.start()
         await operator.start("up")
         await operator.receives("🔴 database", "✅ database")
+
+
+async def test_stopped_synchronous_standby(operator, short_folder):
+    async with replicated(Route.TWO_POOLERS, short_folder) as pair:
+        revision.upgrade(pair.url)
+        operator.deployment.database_url = pair.url
+        await operator.start("up")
+        await asyncio.to_thread(pair.new.stop)
+        player = await operator.deployment.person("Ada")
+        await player.send("/new")
+
+        await operator.receives("🔴 database")
+        for text in ((await operator.chat.inbox())[-1], (await operator.failures())["database"]):
+            assert "synchronous_standby_names is '*'" in text
+        assert await player.inbox() == []
+
+        await asyncio.to_thread(pair.new.start)
+        await operator.receives("🔴 database", "✅ database")
+        assert await player.inbox()

@@ -36,6 +36,7 @@ from codemojex.config.settings import (
 from codemojex.game.calendar import local_day
 from codemojex.monitoring.alerts.chat import check_chat
 from codemojex.monitoring.checks.outcomes import check_outcomes
+from codemojex.monitoring.checks.standby import require_commits
 from codemojex.monitoring.queues import read_status, work_findings
 from codemojex.net.bot_api import describe_error
 from codemojex.process import connections
@@ -75,7 +76,7 @@ async def examine(
         check_support,
         _check_env_file,
         check_files,
-        _check_database,
+        partial(_check_database, commits=check_processes is not None),
         check_processes,
         partial(_check_queues, earlier=findings if check_processes else None),
         _check_telegram,
@@ -90,7 +91,7 @@ async def examine(
             yield finding
 
 
-async def _check_database(settings: Settings) -> list[Finding]:
+async def _check_database(settings: Settings, *, commits: bool = False) -> list[Finding]:
     doubts = await check_right_database(settings)
     try:
         async with connections.open_database(settings) as store:
@@ -102,6 +103,8 @@ async def _check_database(settings: Settings) -> list[Finding]:
             free_connections = await store.read(deployment.free_connections)
             round_trip_ms = await store.read(measure_round_trip_ms)
             endings = await store.read(ending_findings)
+            if commits:
+                await require_commits(store)
     except StoreError as error:
         reason = next((each.seen for each in doubts if each.what == LOST_DATA), str(error))
         return [

@@ -21,11 +21,11 @@ import emq
 from codemojex.cli.doctor.checks import run_checks
 from codemojex.config.settings import Settings, read_settings
 from codemojex.local.telegram import LocalTelegram
-from codemojex.monitoring.checks import webhook
+from codemojex.monitoring.checks import standby, webhook
 from codemojex.monitoring.findings import Level
 from codemojex.process import alerts
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.store import heartbeats
+from codemojex.store import heartbeats, revision
 from codemojex.store.errors import StoreDown
 from emq.keys import Keyspace
 from tests.emq.control.console import HOSTILE
@@ -34,6 +34,7 @@ from tests.monitoring.alerts.watched import Watched
 from tests.monitoring.makers import write_backup
 from tests.play.makers import NEAR
 from tests.support.proxy import FaultProxy
+from tests.support.switchover import Route, replicated
 
 pytestmark = pytest.mark.slow
 
@@ -148,6 +149,22 @@ async def test_database_outage(watch, own_postgres_url):
         await watched.expect_alert("database", "is not responding", "DATABASE_URL")
         await proxy.start()
         await watched.expect_recovery("database")
+
+
+@pytest.mark.matrix
+@pytest.mark.thorough
+async def test_stopped_synchronous_standby(watch, short_folder, monkeypatch):
+    async with replicated(Route.TWO_HOSTS, short_folder) as pair:
+        revision.upgrade(pair.url)
+        async with watch(pair.url) as watched:
+            pair.new.stop()
+            with monkeypatch.context() as patch:
+                patch.setattr(standby, "_MAX_COMMIT_S", 0.3)
+                await watched.expect_alert("database", "synchronous standby", "Start the standby")
+                # `deploy` and `doctor --preflight` run these checks.
+                assert Level.FAILED not in {each.level for each in await run_checks(watched.settings)}
+            pair.new.start()
+            await watched.expect_recovery("database")
 
 
 async def test_queue_outage(watch, sqlite_url, valkey_url):
