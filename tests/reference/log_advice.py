@@ -49,6 +49,7 @@ ADVICE = {
     "heartbeat.write_failed": "Check the database. Until then, this process appears as lost.",
     "maintenance.on": "Run `codemojex maintenance off` when you have finished.",
     "miniapp.button_rejected": "Set `MINIAPP_URL` to a public HTTPS address. The message was sent without the button.",
+    "miniapp.clock_slow": "Correct the clock of the database's machine, and run NTP there.",
     "miniapp.database_unavailable": _DATABASE,
     "contest.renewal_delayed": "Check the database. The next pass, ten minutes later, catches up.",
     "miniapp.membership_lookup_failed": "If it keeps failing for one group, make the bot an admin there.",
@@ -57,6 +58,7 @@ ADVICE = {
     "miniapp.subscription_failed": "Restore the queue server, or let its user subscribe to the guess queue's channels.",
     "notice.render_failed": "After a rollback, start the newer version to send it. Otherwise report it as a bug.",
     "notifier.wakeup_refused": _REFUSED,
+    "settings.not_expanded": "Write `${HOME}` for a variable, and paste a command's output instead of the command.",
     "page.history_not_saved": _FILE,
     "page.history_unreadable": (
         "Correct the file's permissions, or delete it. Games are in the database, and unaffected."
