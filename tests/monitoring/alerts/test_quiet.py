@@ -189,6 +189,7 @@ async def test_a_paused_player_does_not_hide_an_outage(stage):
         await scene.refuse("UPDATE OF scored_at ON guesses")
         await scene.type_guess()
 
+        assert await levels(scene) == {}  # the guesses are not overdue yet
         assert "unscored guesses: 3 of the last 3" in "".join(await scene.wait(6))
 
 
