@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from codemojex.cli import echo
-from codemojex.cli.common import Json, command_line, load_admin_settings
+from codemojex.cli.common import Json, load_admin_settings
 from codemojex.cli.deploy.handover import hand_over_to_service_build
 from codemojex.concurrency import runtime
 from codemojex.config.settings import Settings, settings_file
@@ -76,7 +76,7 @@ def db_downgrade(
     BACKUP_DIR, or else beside a SQLite database or in the data folder. Versions from 0.3.0 also run without one.
     """
     from codemojex.cli import downgrade
-    from codemojex.cli.safety_backups import back_up_before
+    from codemojex.cli.safety_backups import back_up_before, describe_undo
     from codemojex.store import backups, revision
 
     if to not in revision.RELEASE_REVISIONS:
@@ -93,7 +93,7 @@ def db_downgrade(
         backups.require_unused(settings.store_url)  # a bot may have started in the meantime
     lines = [revision.downgrade(settings.store_url, to=target_revision, force=force)]
     if backup_file is not None:
-        lines.append(f"To undo this, run `{command_line('restore', '--replace', backup_file)}`.")
+        lines.append(describe_undo(backup_file, settings, settings.store_url))
     if to == "0.1.0":
         lines += [
             "This is the schema of version 0.1.0, without points or the Mini App's notes. For a later version, "

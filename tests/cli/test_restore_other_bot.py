@@ -151,3 +151,12 @@ async def test_copy_leaves_a_damaged_game_of_another_bot_alone(bot):
     assert "damaged" in await bot.run("db", "copy", "--replace", bot.url, code=1, **source)
 
     assert contents(bot.url) == real_game
+
+
+@on_default_database
+async def test_printed_command_does_not_lead_to_the_database_of_the_settings_file(bot):
+    file, elsewhere = backup_of(bot, bot.id), source_of(bot, TEST_BOT)
+
+    output = await bot.run("restore", "--replace", file, **elsewhere)
+
+    assert "To undo this, run `DATABASE_URL=TARGET_URL " in output
