@@ -38,6 +38,8 @@ class _Outage(NamedTuple):
     fix: str
 
 
+_SCHEMA_ADVICE = "Run `codemojex db upgrade`, and if that changes nothing, `codemojex db check`"
+
 _RECREATE_ADVICE = (
     "If it is empty, have an administrator drop it and run "
     "`CREATE DATABASE {database} OWNER {user} ENCODING 'UTF8' TEMPLATE template0`"
@@ -77,10 +79,10 @@ _POSTGRES_OUTAGES = {
         "denied this user a required privilege",
         "Grant SELECT, INSERT, UPDATE and DELETE on all tables, or connect as their owner",
     ),
-    "42703": _Outage("lacks a column", "Run `codemojex db upgrade`"),
-    "42P01": _Outage("lacks a table", "Run `codemojex db upgrade`"),
+    "42703": _Outage("lacks a column", _SCHEMA_ADVICE),
+    "42P01": _Outage("lacks a table", _SCHEMA_ADVICE),
     # An ON CONFLICT clause needs the missing index.
-    "42P10": _Outage("lacks an index", "Run `codemojex db upgrade`"),
+    "42P10": _Outage("lacks an index", _SCHEMA_ADVICE),
     "53100": _Outage("is out of disk space", "Free some space"),
     "53200": _Outage("is out of memory", "Add memory, or lower work_mem and max_connections"),
     "53300": _Outage(
@@ -131,7 +133,7 @@ _SQLITE_OUTAGES = {
         "Check that its folder exists and that this user may write there, or set DATABASE_URL to another file",
     ),
     sqlite3.SQLITE_CORRUPT: _Outage("is damaged", RESTORE_ADVICE),
-    sqlite3.SQLITE_ERROR: _Outage("lacks a table, a column or an index", "Run `codemojex db upgrade`"),
+    sqlite3.SQLITE_ERROR: _Outage("lacks a table, a column or an index", _SCHEMA_ADVICE),
     sqlite3.SQLITE_FULL: _Outage("is out of disk space", "Free some space"),
     sqlite3.SQLITE_NOTADB: _Outage(
         "is not a SQLite database, or is damaged",
