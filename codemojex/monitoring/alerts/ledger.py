@@ -23,14 +23,14 @@ from codemojex.monitoring.findings import (
     Level,
 )
 
+# These checks count the last few people, so they can flicker during a partial outage. A round that passes does not
+# restart their wait; only `_PENDING_EXPIRES_S` without a failure does.
+_SAMPLED_CHECKS = (FAILED_UPDATES, UNSCORED_GUESSES, MISSING_REPLIES, FAILED_APP_REQUESTS)
 # How long a check must keep failing before it is announced. A backlog often clears by itself.
 _CONFIRM_S = 25.0
-_CONFIRM_S_BY_CHECK = {
-    **dict.fromkeys(("guesses", "messages"), 240.0),
-    **dict.fromkeys(
-        ("outcomes", FAILED_UPDATES, UNSCORED_GUESSES, MISSING_REPLIES, FAILED_APP_REQUESTS), 120.0
-    ),
-}
+_CONFIRM_S_BY_CHECK = {"guesses": 240.0, "messages": 240.0, "outcomes": 120.0} | dict.fromkeys(
+    _SAMPLED_CHECKS, 120.0
+)
 # How long a check must pass before its recovery is announced. Each relapse moves to the next value.
 _HOLDS_S = (25.0, 300.0, 3_600.0)
 _RELAPSE_WITHIN_S = 3 * 3_600.0
@@ -97,7 +97,7 @@ class Ledger:
                 self.entries[name] = replace(
                     self.entries[name], failed_at=now, host=host, level=finding.level
                 )
-            elif entry.since and not entry.announced and entry.host == host:
+            elif entry.since and not entry.announced and entry.host == host and name not in _SAMPLED_CHECKS:
                 self._change(name, now, since=0.0)
 
     def claim_due(

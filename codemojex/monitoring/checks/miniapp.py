@@ -17,13 +17,14 @@ from multidict import CIMultiDictProxy
 
 from codemojex.config.settings import Settings
 from codemojex.miniapp.auth import CHECK_AUTHORIZATION
+from codemojex.miniapp.routes import ROUTES
 from codemojex.miniapp.site import TELEGRAM_WEB_ORIGIN, csp_hash
 from codemojex.monitoring.checks import https
 from codemojex.monitoring.checks.https import Failure
 
 _MAX_PAGE_BYTES = 2**18
 _ASSET_ROOT = re.compile(r"assets/[0-9a-f]+/")
-_FORWARD_ALL_PATHS = "make the proxy or CDN forward every path below MINIAPP_URL to the bot"
+_FORWARD_ALL_PATHS = "make the proxy or CDN forward every path and method below MINIAPP_URL to the bot"
 
 
 class _Response(NamedTuple):
@@ -44,7 +45,7 @@ async def request_app(
 ) -> Failure | None:
     """Request the page at ``url``, then its main script and the API. Return None if all three arrive."""
     try:
-        page = await _get(http, url, {"Accept": "text/html"})
+        page = await _fetch(http, url, {"Accept": "text/html"})
         failure = _judge_page(page, url, settings)
         if failure or only_page:
             return failure
@@ -56,7 +57,7 @@ async def request_app(
 
 async def _request_script(http: aiohttp.ClientSession, base: str, page: str) -> Failure | None:
     root = _ASSET_ROOT.search(page)
-    script = await _get(http, f"{base}/{root[0] if root else ''}static/main.js")
+    script = await _fetch(http, f"{base}/{root[0] if root else ''}static/main.js")
     is_script = script.status == HTTPStatus.OK and "javascript" in script.headers.get("Content-Type", "")
     # During an upgrade, a bot of the other version may answer, which does not have this page's files.
     if is_script or script.reason == "not_found":
@@ -65,12 +66,14 @@ async def _request_script(http: aiohttp.ClientSession, base: str, page: str) -> 
 
 
 async def _request_api(http: aiohttp.ClientSession, base: str) -> Failure | None:
-    answer = await _get(http, f"{base}/api/session", {"Authorization": CHECK_AUTHORIZATION})
-    if answer.reason == "auth_missing":
-        detail = "the page loads, but requests reach the API without their launch data"
-        return Failure(detail, "make the proxy forward the Authorization header")
-    if answer.reason is None:
-        return Failure(f"the page loads, but the API does not (HTTP {answer.status})", _FORWARD_ALL_PATHS)
+    for method in dict.fromkeys(route.method for route in ROUTES):
+        answer = await _fetch(http, f"{base}/api/session", {"Authorization": CHECK_AUTHORIZATION}, method)
+        if answer.reason == "auth_missing":
+            detail = "the page loads, but requests reach the API without their launch data"
+            return Failure(detail, "make the proxy forward the Authorization header")
+        if answer.reason is None:
+            detail = f"the page loads, but a {method} request does not reach the API (HTTP {answer.status})"
+            return Failure(detail, _FORWARD_ALL_PATHS)
     return None
 
 
@@ -102,11 +105,13 @@ def _judge_page(response: _Response, url: str, settings: Settings) -> Failure | 
     return None
 
 
-async def _get(http: aiohttp.ClientSession, url: str, headers: Mapping[str, str] | None = None) -> _Response:
+async def _fetch(
+    http: aiohttp.ClientSession, url: str, headers: Mapping[str, str] | None = None, method: str = "GET"
+) -> _Response:
     """Return a response. If it is too long to be the page, return only its start."""
     async with (
         asyncio.timeout(https.TIMEOUT_S),
-        http.get(url, headers=headers, allow_redirects=False) as response,
+        http.request(method, url, headers=headers, allow_redirects=False) as response,
     ):
         try:
             data = await response.content.readexactly(_MAX_PAGE_BYTES)

@@ -173,7 +173,7 @@ def _guess_outcomes(rows: Sequence[AnyRow], now: datetime) -> Iterator[Outcome]:
 
 
 def _sample_replies(rows: Sequence[AnyRow], update_rows: Sequence[AnyRow], now: datetime) -> Samples:
-    """Return the outcomes of all replies, and of rendering boards.
+    """Return the outcomes of all replies, and of boards alone: whether they can be rendered, and edited after a tap.
 
     A reply is the result of a guess, or a notice that was written together with an update from its chat. Other notices
     go to people who may have left long ago, and can be pending for hours by design.
@@ -186,7 +186,7 @@ def _sample_replies(rows: Sequence[AnyRow], update_rows: Sequence[AnyRow], now: 
             continue
         if outcome := _reply_outcome(row, now):
             replies.append(outcome)
-            if row.card_id and outcome.cause in (None, _UNRENDERED):
+            if row.card_id and (outcome.cause in (None, _UNRENDERED) or row.priority == Priority.DRAFT):
                 boards.append(outcome)
     return replies, boards
 
@@ -196,8 +196,9 @@ def _reply_outcome(row: AnyRow, now: datetime) -> Outcome | None:
         return Outcome(row.chat_id, row.at, _UNCONFIRMED)
     if row.failure:
         fix = (
-            "see `codemojex notices list --dropped`, and check TELEGRAM_API_URL and any proxy. "
-            "Once sending works, `codemojex notices retry CHAT` sends a chat's messages again"
+            "see `codemojex notices list --dropped`. If this began with an upgrade, roll back; otherwise check the bot "
+            "in @BotFather, and TELEGRAM_API_URL. Once sending works, "
+            "`codemojex notices retry CHAT` sends a chat's messages again"
         )
         cause = Cause(f"their replies failed with: {row.failure[:200]}", fix)
         return None if is_ordinary(row.failure) else Outcome(row.chat_id, row.at, cause)

@@ -23,7 +23,7 @@ from tests.support.waiting import until
 
 
 class Proxy:
-    """A reverse proxy for the Mini App, which drops the header ``strips`` and the paths below ``hides``."""
+    """A reverse proxy for the Mini App, which drops the header ``strips``, and the method or paths ``hides``."""
 
     def __init__(self, http):
         self.strips = self.hides = None
@@ -31,10 +31,12 @@ class Proxy:
         self._http = http
 
     async def handle(self, request):
-        if self.hides and request.path.startswith(self.hides):
+        if request.method == self.hides or (self.hides and request.path.startswith(self.hides)):
             return web.Response(status=404, text="<h1>Not found</h1>", content_type="text/html")
         headers = {name: value for name, value in request.headers.items() if name != self.strips}
-        async with self._http.get(self.upstream + request.path, headers=headers) as answer:
+        async with self._http.request(
+            request.method, self.upstream + request.path, headers=headers
+        ) as answer:
             response = web.StreamResponse(status=answer.status, headers=answer.headers)
             await response.prepare(request)
             async for chunk in answer.content.iter_any():
@@ -76,6 +78,13 @@ class Scene:
             await player.composes(guess)
             await player.presses("🗑")
 
+    async def tap_and_type(self):
+        """Tap a key, and then ask for help."""
+        for player in self.players:
+            await player.presses("🗑")
+            await player.presses(SECRET[0])
+        await self.command()
+
     async def use_app(self):
         """Open the app and its event stream, and guess."""
         guess, link = next(self._guesses), f"https://t.me/{self.telegram.world.bot.username}?startapp"
@@ -99,7 +108,9 @@ class Scene:
         unscored = "SELECT count(*) FROM guesses WHERE scored_at IS NULL"
 
         async def is_done():
-            is_retrying = self.parts.outbound.notifier.counts.flood_waits or self.game.log.at_least("error")
+            is_retrying = self.parts.outbound.notifier.counts.flood_waits or "send.chat_failed" in str(
+                self.game.log.at_least("error")
+            )
             is_scored = not await self.sql(unscored) or self._triggers or "enqueue_many" in vars(lanes)
             return is_retrying or (is_scored and not await self.sql(untried))
 

@@ -215,3 +215,13 @@ async def test_a_message_has_no_secret_or_forged_line_and_fits_telegrams_limit(d
     assert len(deployment.headings) == len(findings)
     assert ("hunter" in message, "\x1b" in message) == (False, False)
     assert len(message.encode("utf-16-le")) // 2 <= 4_096
+
+
+@pytest.mark.parametrize(("gap", "alerts"), [(MINUTE, 1), (3 * MINUTE, 0)])
+async def test_a_check_of_outcomes_that_flickers_is_announced_unless_it_passes_for_two_minutes(gap, alerts):
+    deployment = Deployment()
+    alerter = deployment.start()
+    for _ in range(3):
+        await deployment.run(1, (alerter, [failed("missing replies")]))
+        await deployment.run(gap, (alerter, [passed("missing replies")]))
+    assert sum(message.startswith("🔴") for message in deployment.messages) == alerts

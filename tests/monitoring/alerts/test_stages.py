@@ -97,6 +97,10 @@ def sends_get(status, description=None):
     return fault
 
 
+async def edits_rejected(scene):
+    scene.telegram.fail_next("editMessageText", None, 400, description="edit rejected", times=10**6)
+
+
 def proxy(**mistake):
     async def fault(scene):
         vars(scene.proxy).update(mistake)
@@ -151,6 +155,10 @@ ROWS = {
         sends_get(403, "Forbidden: frozen"), command, "missing replies", "frozen", RETRY
     ),
     "chat: delivered: 429": Row(sends_get(429), typed, "missing replies", "429", "notices list"),
+    "chat: delivered: no edits": Row(
+        edits_rejected, Scene.tap_and_type, "missing replies", "rejected", RETRY
+    ),
+    "app: received: no POST": Row(proxy(hides="POST"), app, "mini app", "POST", "every path and method"),
     "app: received: no scripts": Row(proxy(hides="/assets"), app, "mini app", "scripts", "every path"),
     "app: received: no API": Row(proxy(hides="/api"), app, "mini app", "API", "every path"),
     "app: received: no header": Row(
