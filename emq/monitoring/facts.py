@@ -22,14 +22,12 @@ from ..scripts import script
 from ..support.digits import read_number
 from . import journal, stalls
 from .journal import HOUR_MS, MINUTE_MS, Run, TaskRow, WorkerRow, fields_of
+from .stalls import MAX_SUSPECTS
 from .thresholds import CRASH_MEMORY_MS, CRASHES, HUNG_MS, STALLED_MS, WINDOW_MINUTES
 from .waiting import UnservedLane, probe_size, read_waiting
 
 MAX_REPEATS = 1_000
 """How many repeats of each kind are examined, soonest first."""
-
-MAX_SUSPECTS = 100
-"""How many jobs in each state are examined for crash records."""
 
 ESTIMATE_LANES = 300
 """From how many lanes the waiting jobs and their age are estimated, if one call cannot count them all."""
@@ -144,6 +142,8 @@ class Facts:
         pending_hooks: the number of records of deaths whose ``on_dead`` task has not been enqueued.
         unpromoted_ms: how long a delayed job has been due, if that may be too long.
         has_lost_lane: whether a lane with an old job could be served, but is missing from the ring.
+        has_undelivered: whether a flow signal or an app's hook waits, while no worker reports.
+        has_silent_worker: whether an emq worker keeps running a job and losing its lease, while no worker reports.
     """
 
     queue: str
@@ -172,6 +172,8 @@ class Facts:
     pending_hooks: int = 0
     unpromoted_ms: int = 0
     has_lost_lane: bool = False
+    has_undelivered: bool = False
+    has_silent_worker: bool = False
 
     @property
     def alive(self) -> list[WorkerRow]:
@@ -391,8 +393,12 @@ async def _read_wake(queue: Queue) -> int | None:
 
 
 async def _add_signs_of_life(queue: Queue, facts: Facts) -> Facts:
-    if not (before := facts.backlog).due or before.is_leased:
+    if facts.snapshot.counts.active:
+        facts = replace(facts, has_silent_worker=await stalls.has_silent_worker(queue))
+    if (before := facts.backlog).is_leased:
         return facts
+    if not before.due:
+        return replace(facts, has_undelivered=await stalls.has_undelivered(queue, facts.now_ms))
     await asyncio.sleep(CONFIRM_AFTER_S)
     after = await read_backlog(queue)
     return replace(

@@ -9,7 +9,14 @@ from typing import NamedTuple
 
 from ..queue.search import NO_TASK
 from . import thresholds as t
-from .display import describe_lane, format_age, format_count, format_duration, task_label
+from .display import (
+    SILENT_WORKER_ADVICE,
+    describe_lane,
+    format_age,
+    format_count,
+    format_duration,
+    task_label,
+)
 from .facts import Facts, Jobs
 from .findings import Finding, Kind
 from .journal import MINUTE_MS, OTHER_TASKS, RunningJob, TaskRow, WorkerRow
@@ -48,7 +55,8 @@ def _refusal(facts: Facts) -> Iterator[Finding]:
 def _absent_workers(facts: Facts) -> Iterator[Finding]:
     queue, work = facts.queue, None if facts.alive else _abandoned_work(facts)
     if work:
-        yield Finding(queue, f"Queue {queue} has {work} and no worker.", "workers", Kind.NO_WORKER, queue)
+        message = f"Queue {queue} has {work} and no worker. Start one for this queue. {SILENT_WORKER_ADVICE}"
+        yield Finding(queue, message, "workers", Kind.NO_WORKER, queue)
     if _keep_crashing(facts):
         yield _crashes(facts)
         return
@@ -61,13 +69,18 @@ def _absent_workers(facts: Facts) -> Iterator[Finding]:
 def _abandoned_work(facts: Facts) -> str | None:
     """Describe what a worker would have done by now, unless one without heartbeats may be serving the queue."""
     ages, backlog = facts.snapshot.ages, facts.backlog
+    may_be_restarting = facts.now_ms - (facts.stopped_ms or 0) < t.ABANDONED_MS
+    if facts.has_silent_worker and not may_be_restarting:
+        return "a repeatedly interrupted job"
     if backlog.is_leased or facts.has_moved or facts.snapshot.paused:
         return None
-    if facts.now_ms - (facts.stopped_ms or 0) >= t.ABANDONED_MS:  # otherwise its worker may be restarting
+    if not may_be_restarting:
         if backlog.due and max(ages.pending or 0, ages.in_lanes or 0) > t.ABANDONED_MS:
             return format_count(backlog.due, "waiting job")
         if facts.woken_ms is not None and facts.now_ms - facts.woken_ms > t.ABANDONED_MS:
             return "unrelayed outbox commits"
+        if facts.has_undelivered:
+            return "undelivered results, cancellations or hooks"
     late_ms = (facts.now_ms - schedule.due_ms for schedule in facts.schedules.values())
     return "overdue jobs" if max(ages.overdue or 0, ages.lapsed or 0, *late_ms) > t.OVERDUE_MS else None
 
@@ -149,8 +162,8 @@ def _stalls(facts: Facts) -> Iterator[Finding]:
         yield Finding(queue, message, "repair", Kind.STALLED_QUEUE, queue)
     if facts.alive and facts.woken_ms is not None and facts.now_ms - facts.woken_ms > t.STALLED_MS:
         message = (
-            f"Jobs for queue {queue} were committed to an outbox, but none of its workers has that outbox, so they "
-            "are not sent. Start a worker whose application has the outbox."
+            f"Jobs for queue {queue} were committed to an outbox, but none of its workers has that outbox. Any jobs "
+            "that are still in it are not being sent. Start a worker whose application has the outbox."
         )
         yield Finding(queue, message, "workers", Kind.STALLED_QUEUE, queue, facts.woken_ms)
 
@@ -413,8 +426,8 @@ def _held_jobs(facts: Facts) -> Iterator[Finding]:
     if facts.pending_hooks:
         message = (
             f"Queue {queue} has {format_count(facts.pending_hooks, 'pending on_dead hook')}, which a purge keeps. "
-            "If an app uses the queue, its workers enqueue them. If not, they come from raw payloads and must never "
-            'run: delete them as the manual describes under "Pending hooks".'
+            "In an app's queue, a worker of that app enqueues each hook at its next poll. In a queue of raw payloads, "
+            'a hook must never run, so delete it as the manual describes under "Pending hooks".'
         )
         yield Finding(queue, message, "workers")
 

@@ -100,7 +100,7 @@ class Status:
         if not self.is_complete:
             return "No problems found in the queues that could be checked."
         if not alive:
-            return f"No problems found, but no running worker has reported, and {waiting}."
+            return f"No problems found, and {waiting}. However, no worker is sending heartbeats."
         if older_count := sum(not worker.reports_health for worker in alive):
             older = format_count(older_count, "worker")
             return f"No problems found, and {waiting}. {older} before 0.7.0 cannot report whether work moves."

@@ -235,7 +235,7 @@ class Sender:
                 reason,
                 extra={"event_key": "emq.outbox.refused"},
             )
-        self.refusal = f"job {row.job_id} cannot be sent to queue {row.queue:.128}; its row has the error"
+        self.refusal = f"job {row.job_id} cannot be sent to queue {row.queue:.128}: {reason:.300}"
         self._postpone(row, REFUSED_DELAY_MS, reason)
 
 

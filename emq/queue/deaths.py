@@ -76,8 +76,8 @@ async def enqueue_hooks(queue: Queue) -> bool:
         hooks = [hook for id, payload in records.items() if (hook := _read_hook(id, payload))]
         refusals = await send_batch(queue.conn, hooks)
         if not (finished_ids := records.keys() - refusals.keys()):
-            refusal = refusals.popitem()[1]
-            raise ServerRefused(refusal.code, refusal.message)
+            refusal = refusals[hooks[-1].id]
+            raise ServerRefused(refusal.code, f"{refusal.message} (queue {hooks[-1].queue})")
         await queue.conn.command("HDEL", Keyspace(queue.name).hooks, *finished_ids)
         had_records = True
     return had_records

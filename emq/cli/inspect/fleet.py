@@ -56,8 +56,13 @@ def workers(queues: Queues = None, url: Url = DEFAULT_URL, as_json: Json = False
         for worker in found
     ]
     show("", ("host:pid", "state", "version", "queues", "busy", "last seen"), rows)
-    for worker in found:
-        for failure in worker.failing if worker.alive else ():
+    alive = [worker for worker in found if worker.alive]
+    if not alive:
+        echo(NO_WORKERS)
+    for worker in alive:
+        if worker.outbox_problem:
+            echo(f"The outbox of worker {worker_name(worker)} is stalled: {worker.outbox_problem}")
+        for failure in worker.failing:
             echo(f"In worker {worker_name(worker)}, {failure.step} fails: {failure.error}")
     if running := longest_running(found)[:_LONGEST_JOBS]:
         jobs = [

@@ -49,7 +49,7 @@ async def test_the_first_page_and_stats_report_the_same_problems_with_working_li
     assert kinds == ["no_worker", "lost_worker", "overdue_schedule", "failing_task"]
     for problem in report["problems"]:
         assert problem["message"] in words(page)
-        assert problem["message"] in printed
+        assert problem["message"] in " ".join(printed.split())  # a long message is wrapped
     links = re.findall(r'</p><a href="/([^"?]*)(?:\?task=(\w+))?"', page.body)
     assert [(await get(site, path, task=task)).status for path, task in links] == [200] * 5
     commands = [shlex.split(line) for line in re.findall(r"(?m)^    emq (.*)", printed)]

@@ -32,6 +32,9 @@ class Stage:
 
     Args:
         package: the emq that the workers run, which may be an earlier release. The checks are always the current ones.
+
+    Attributes:
+        workers: the queue of each worker that is expected to report.
     """
 
     def __init__(self, server: ServerProcess, conn: emq.Connector, package: ModuleType) -> None:
@@ -40,12 +43,14 @@ class Stage:
         self.stack = contextlib.AsyncExitStack()
         self.offset_ms = 0
         self._heartbeats: list[Any] = []
-        self._has_queue: dict[Any, str] = {}
+        self.apps: list[emq.App] = []
+        self.workers: dict[Any, str] = {}
         self.allow_everything()
 
     def app(self, **options: Any) -> emq.App:
         app = self.package.App(self.server.url, **options)
         self.stack.callback(app._producer.close)
+        self.apps.append(app)
         return app
 
     async def start(self, app: emq.App, queue: str = QUEUE, **options: Any) -> emq.Worker:
@@ -57,22 +62,22 @@ class Stage:
         self._heartbeats.append(beat := worker._make_heartbeat())
         worker._make_heartbeat = lambda: beat
         await self.stack.enter_async_context(running(worker))
-        self._has_queue[worker] = queue
+        self.workers[worker] = queue
         await until(lambda: beat._reported_state)
         return worker
 
     async def stop(self, worker: emq.Worker) -> None:
-        del self._has_queue[worker]
+        del self.workers[worker]
         worker.stop()
         await worker.stopped()
 
     def allow_everything(self) -> None:
         self._set_account("on", ">secret", "allkeys", "allchannels", "+@all")
 
-    def forbid_script(self, name: str) -> None:
-        """Let the workers run every script but one."""
+    def forbid_script(self, *names: str) -> None:
+        """Let the workers run every script but these."""
         scripts = self._module("scripts")
-        others = {path.stem for path in scripts.folder().glob("*.lua")} - {name}
+        others = {path.stem for path in scripts.folder().glob("*.lua")} - {*names}
         self._set_account("-evalsha", *(f"+evalsha|{scripts.script(other).sha}" for other in others))
 
     def forbid_other_queues(self) -> None:
@@ -87,7 +92,7 @@ class Stage:
         for beat in self._heartbeats:
             beat._started_at -= 60
         await self.conn.command("SET", _OFFSET_KEY, self.offset_ms)
-        for queue in map(self.conn.queue, set(self._has_queue.values())):
+        for queue in map(self.conn.queue, set(self.workers.values())):
             await until(lambda queue=queue: read_workers(queue), holds=_are_alive)
 
     async def status(self) -> Status:
@@ -134,6 +139,7 @@ class Stage:
             for name in ("OUTAGE_FIRST_DELAY_MS", "OUTAGE_MAX_DELAY_MS"):
                 patch.setattr(self._module("backoff"), name, 20)
             patch.setattr(self._module("worker.upkeep.declarer"), "SYNC_INTERVAL_S", 0.05)
+            patch.setattr("emq.monitoring.stalls.DELIVERY_WAIT_S", 0)
             yield
 
 

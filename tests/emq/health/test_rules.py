@@ -100,6 +100,8 @@ INCIDENTS = {
         "a delayed job is overdue": scene(scheduled=1, overdue=61 * SECOND),
         "a lease has expired": scene(lapsed=61 * SECOND),
         "work was overdue before a shutdown": scene(overdue=HOUR, stopped_ms=NOW - SECOND),
+        "a result is undelivered": scene(has_undelivered=True),
+        "a job's lease keeps expiring": scene(is_leased=True, has_silent_worker=True),
         "after a shutdown": scene(due=1, stopped_ms=NOW - 31 * SECOND),
     },
     "no_worker lost_worker": {"the only one was killed": scene(lost(1, MINUTE), due=1)},
@@ -204,6 +206,8 @@ HEALTHY = {
     "no worker in a paused queue": scene(paused=True, scheduled=1, overdue=HOUR),
     "a worker is starting": scene(due=9, waited=20 * SECOND, woken_ms=NOW - 20 * SECOND),
     "a worker is restarting": scene(due=9, stopped_ms=NOW - 10 * SECOND),
+    "a worker is restarting, and will deliver": scene(has_undelivered=True, stopped_ms=NOW - 10 * SECOND),
+    "a worker has just left an interrupted job": scene(has_silent_worker=True, stopped_ms=NOW - 10 * SECOND),
     "a worker without heartbeats holds a job": scene(due=9, is_leased=True),
     "a worker without heartbeats is between jobs": scene(due=9, has_moved=True),
     "a worker polls slowly": scene(

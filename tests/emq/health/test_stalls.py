@@ -9,6 +9,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from datetime import timedelta
 from functools import partial
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -186,7 +187,7 @@ async def outcome_is_refused(stage: Stage, script: str) -> Fault:
 
 async def hook_is_refused(stage: Stage) -> Fault:
     async def die() -> None:
-        raise emq.Dead("no such address")
+        raise stage.package.Dead("no such address")
 
     async def hook() -> None:
         has_run.set()
@@ -216,7 +217,7 @@ def row(name: str, fault: Any, cause: str, command: str = WORKERS, release: Any 
 LOST = "lost track of their lane"
 delayed = partial(forbidden, script="promote", delay=timedelta(seconds=30))
 ROWS = [
-    row("outbox: no worker has it", no_relay, "none of its workers has that outbox"),
+    row("outbox: no worker has it", no_relay, "has that outbox. Any jobs that are still in it"),
     row("waiting: the ring is lost", lambda stage: lost_keys(stage, "ring"), LOST, REPAIR),
     row("waiting: the groups are lost too", lambda stage: lost_keys(stage, "ring", "groups"), LOST, REPAIR),
     row("waiting: the resting lanes are lost", lost_resting_set, LOST, REPAIR),
@@ -263,6 +264,7 @@ async def test_a_stall_is_reported_with_its_cause_until_it_ends(stage: Stage, be
 
     (problem,) = await until(stalls)
     assert (cause in problem.message, "NOPERM" in problem.message) == (True, has_error), problem.message
+    assert (f"(queue {OTHER_QUEUE})" in problem.message) == (begin in (hook_is_refused, parent_is_refused))
     assert problem.command() == command
     assert await stalls()  # a check repairs nothing
 
@@ -316,6 +318,123 @@ async def test_a_job_for_a_time_in_the_past_is_late_only_since_its_creation(jobs
 
     assert (await jobs.admin.ages()).overdue >= HOUR_MS
     assert await problems(jobs) == []
+
+
+# Queues in which no worker reports
+
+
+async def worker_stops(stage: Stage, begin: Any, key: str) -> Fault:
+    """The queue's only worker is shut down while it cannot write to the other queue."""
+    fault = await begin(stage)
+    await until(lambda: stage.conn.command("EXISTS", stage.keys.base + key))
+    (worker,) = stage.workers
+    await stage.stop(worker)
+    stage.allow_everything()
+    await stage.start(app := stage.apps[0], OTHER_QUEUE)
+    return Fault(fault.job, partial(stage.start, app))
+
+
+async def heartbeats_and_outcomes_are_refused(stage: Stage) -> Fault:
+    async def run_again() -> None:
+        refused_count = len(runs) + 1
+        await stage.queue.reap()
+        await until(lambda: worker.stats.refused >= refused_count)
+        runs.append(True)
+
+    runs, (app, send) = [True], app_with_task(stage)
+    worker = await stage.start(app)
+    stage.forbid_script("heartbeat", "complete", "reap")
+    stage.workers.clear()
+    job = await send.aenqueue()
+    await until(lambda: worker.stats.refused)
+    return Fault(job, partial(stage.start, app), run_again, minutes_to_end=2)
+
+
+@pytest.mark.sampled(2)
+@pytest.mark.parametrize("release", [NEW, pytest.param(OLD, marks=pytest.mark.thorough)], ids=["new", "old"])
+@pytest.mark.parametrize(
+    ("begin", "work", "minutes"),
+    [
+        (partial(worker_stops, begin=parent_is_refused, key="flow:outbox"), "undelivered results", 1),
+        (partial(worker_stops, begin=hook_is_refused, key="hooks"), "undelivered results", 1),
+        (heartbeats_and_outcomes_are_refused, "a repeatedly interrupted job", 3),
+    ],
+    ids=["a parent waits", "a hook waits", "a job runs again and again"],
+)
+async def test_work_without_a_reporting_worker_is_a_problem_until_it_ends(stage: Stage, begin, work, minutes):
+    fault = await begin(stage)
+    for _ in range(minutes):
+        assert await stage.problems() == []
+        await stage.pass_a_minute()
+        await fault.each_minute()
+
+    problem, *_ = await stage.problems()
+    assert (problem.kind, work in problem.message) == ("no_worker", True), problem.message
+    for output in (problem.message, await run_command(stage, WORKERS)):
+        assert "unable to write heartbeats" in output
+
+    stage.allow_everything()
+    await fault.end()
+    for _ in range(fault.minutes_to_end):
+        await stage.pass_a_minute()
+    await until(lambda: has_finished(stage, fault.job))
+    await until(stage.problems, holds=lambda found: not found)
+
+
+@pytest.mark.parametrize("has_pump", [True, False])
+@pytest.mark.parametrize("key", ["outbox", "cancels"])
+async def test_a_signal_is_undelivered_unless_it_leaves_during_the_check(
+    jobs, keys, monkeypatch, key, has_pump
+):
+    async def tick(_: float) -> None:
+        if has_pump:  # EchoMQ's, which sends no heartbeats
+            await jobs.conn.command("LPOP", getattr(keys, key))
+
+    old_ids = [f"JOB{number:011}" for number in range(3)]
+    await jobs.conn.command(
+        "RPUSH", getattr(keys, key), *(f"other\0{old_ids[0]}\0{id}\0" for id in old_ids[1:])
+    )
+    monkeypatch.setattr("emq.monitoring.stalls.asyncio", SimpleNamespace(sleep=tick))
+
+    assert await problems(jobs) == ([] if has_pump else [("no_worker", jobs.name)])
+
+
+async def test_the_result_of_a_new_child_has_not_waited_long(jobs, keys):
+    await jobs.conn.command("RPUSH", keys.outbox, f"other\0{emq.mint('JOB')}\0{emq.mint('JOB')}\0")
+
+    assert await problems(jobs) == []
+
+
+async def test_a_raw_payload_s_hook_needs_no_worker(stage: Stage):
+    await stage.queue.enqueue(emq.mint("JOB"), b'{"task":"a","on_dead":"mail//b","arguments":{}}')
+    (claim,) = await stage.queue.claim_batch(1)
+    await stage.queue.retry(claim.id, claim.token, max_attempts=1)
+    await stage.pass_a_minute()
+
+    status = await stage.status()
+    assert (status.facts[0].pending_hooks, status.problems) == (1, [])
+
+
+@pytest.mark.parametrize(("holder", "kinds"), [(4, ["no_worker"]), (3, [])], ids=["emq", "EchoMQ"])
+async def test_only_an_emq_worker_that_holds_an_interrupted_job_should_report(jobs, keys, holder, kinds):
+    await jobs.enqueue(id := emq.mint("JOB"), b"")
+    await jobs.claim()
+    await jobs.conn.command("HSET", keys.job(id), "strikes", 3, "attempts", 4, "holder", holder)
+
+    assert [kind for kind, _ in await problems(jobs)] == kinds
+
+
+async def test_a_row_that_a_queue_refuses_is_reported_with_its_error(stage: Stage):
+    engine, outbox = outbox_of(stage)
+    app, send = app_with_task(stage, outbox=outbox)
+    stage.forbid_other_queues()
+    with engine.begin() as connection:
+        send.using(transaction=connection, queue=OTHER_QUEUE).enqueue()
+    await stage.start(app)
+
+    (problem,) = await until(stage.problems)
+    for output in (problem.message, await run_command(stage, WORKERS)):
+        assert f"cannot be sent to queue {OTHER_QUEUE}: NOPERM" in output
 
 
 # Healthy situations
@@ -389,6 +508,7 @@ async def a_long_poll(stage: Stage) -> None:
     await stage.queue.claim()  # by a worker that then crashes
     await send.using(delay=timedelta(seconds=50)).aenqueue()
     await stage.start(app, beat_ms=10 * MINUTE_MS)
+    await stage.conn.command("RPUSH", stage.keys.outbox, f"{OTHER_QUEUE}\0JOB00000000001\0JOB00000000002\0")
 
 
 async def a_deploy(stage: Stage) -> Callable[[], Awaitable[None]]:
