@@ -39,8 +39,8 @@ CONFLICTS = [
         ["test_every_script_has_a_calling_method"],
     ),
     (
-        ["fe328bc"],
-        "Wording: the advice for a failing task leads to its errors, instead of the table of all tasks.",
+        ["fe328bc", "904c78c"],
+        "Wording: the advice for a failing task leads to its errors, and that for a missing worker wraps.",
         ["test_the_first_page_and_stats_report_the_same_problems_with_working_links"],
     ),
     (
@@ -143,7 +143,16 @@ DJANGO_PROJECT_CONFLICTS = {
 
 # The lines of the previous release's game flows that may fail, as {reason: {file: [line]}}. List a line only
 # if it checks wording, the absence of a new button, an internal name, or a result that the changelog corrects.
-OUTDATED_LINES = {"904c78c": {}}
+OUTDATED_LINES = {
+    "904c78c": {
+        "An internal name: a helper imports the class of PostgreSQL's connections.": {
+            "../support/statements.py": [14]
+        },
+        "A flow lists the keyboards, and leaving yesterday's puzzle has a new one.": {
+            "test_narrow_chat.py": [124]
+        },
+    }
+}
 
 
 def reason_for(release, test):
