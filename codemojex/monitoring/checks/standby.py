@@ -18,7 +18,8 @@ from codemojex.store.errors import StoreDown
 
 _MAX_COMMIT_S = 5.0
 _TIMEOUT_S = 8.0
-# While the standby is away and every connection is busy, some commit reaches its deadline in each such period.
+# If waiting commits hold every connection, this check cannot try its own. One of those commits then times out within
+# this period, and shows that the standby is still unavailable.
 _EVIDENCE_EXPIRY_S = 2 * postgres.RESPONSE_TIMEOUT_S
 
 # A commit waits only if its transaction has written to the log. This row lock does so without changing any data, and
