@@ -7,7 +7,7 @@ import contextlib
 import functools
 import logging
 from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from typing import Any, Literal, NamedTuple, Protocol, TypeAlias, TypeVar
 
 from ..errors import OutboxError
@@ -58,6 +58,16 @@ def is_missing_table(error: BaseException | None) -> bool:
     """Return whether a driver's error says that a table does not exist."""
     code = getattr(error, "sqlstate", None) or getattr(error, "pgcode", None)
     return code == "42P01" or str(error).startswith("no such table")
+
+
+def exact_matches(rows: Iterable[Row], column: Key, values: Iterable[object]) -> list[Row]:
+    """Return the rows whose ``column`` has one of ``values``.
+
+    A query alone is not enough. MariaDB compares text without regard to case, and the ids of two jobs that were
+    enqueued together often differ only in case.
+    """
+    wanted = set(values)
+    return [row for row in rows if getattr(row, column) in wanted]
 
 
 @contextlib.contextmanager
@@ -151,6 +161,10 @@ class Store(ABC):
                 calling thread must then be used for nothing else.
         """
 
+    def _engines(self) -> list[Any]:
+        """Return the SQLAlchemy engines that the table is in, so that a worker can watch their pools."""
+        return []
+
     def _bridge(self) -> RunBlocking | None:
         """If the driver is async, return the function through which a table's methods must be called."""
         return None
@@ -165,8 +179,7 @@ class Store(ABC):
 
     async def _aquery(self, operation: Callable[[Table], T]) -> T:
         """Run one operation without blocking the event loop."""
-        result: T = await (self._bridge() or asyncio.to_thread)(lambda: self._run(operation))
-        return result
+        return await asyncio.to_thread(self._run, operation)
 
     def _run(self, operation: Callable[[Table], T]) -> T:
         with contextlib.closing(self._table()) as table:

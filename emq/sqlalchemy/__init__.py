@@ -10,7 +10,7 @@ with Session(engine) as session, session.begin():
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 try:
     import sqlalchemy as sa
@@ -23,6 +23,7 @@ from ..errors import MalformedArgument, OutboxError
 from ..outbox.rows import TABLE_NAME
 from ..outbox.store import AppOutbox, RunBlocking, Table, warn_if_unsupported
 from ..sync import Producer
+from . import lookups
 from .engines import display, is_async, is_same_database
 from .table import CoreTable, define_table, explaining
 from .transactions import connection_of, guard_savepoint, wake_after_commit, watch
@@ -31,6 +32,8 @@ if TYPE_CHECKING:
     from sqlalchemy.ext.asyncio import AsyncEngine
 
 __all__ = ["Outbox"]
+
+T = TypeVar("T")
 
 
 class Outbox(AppOutbox):
@@ -86,6 +89,9 @@ class Outbox(AppOutbox):
             )
         return engine
 
+    def _engines(self) -> list[Any]:
+        return [self._engine()]
+
     def _insert(self, transaction: Any, rows: Sequence[dict[str, Any]], producer: Producer) -> None:
         own = self._engine()
         connection = connection_of(transaction, self._insert_statement, own)
@@ -126,6 +132,17 @@ class Outbox(AppOutbox):
         engine = self._engine()
         warn_if_unsupported(engine.name)
         return CoreTable(self.table, engine, own_connection=own_connection)
+
+    def _run(self, operation: Callable[[Table], T]) -> T:
+        return lookups.run(self._engine(), self._as_lookup(operation))
+
+    async def _aquery(self, operation: Callable[[Table], T]) -> T:
+        if (bridge := self._bridge()) is None:
+            return await super()._aquery(operation)
+        return await lookups.arun(self._engine(), self._as_lookup(operation), bridge)
+
+    def _as_lookup(self, operation: Callable[[Table], T]) -> lookups.Lookup[T]:
+        return lambda connection: operation(CoreTable(self.table, connection.engine, connection=connection))
 
     def _bridge(self) -> RunBlocking | None:
         if not self._engine().dialect.is_async:

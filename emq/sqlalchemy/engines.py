@@ -31,6 +31,16 @@ def _database_of(url: sa.URL) -> tuple[object, ...]:
     return backend, url.host or url.query.get("host"), url.port or _DEFAULT_PORTS.get(backend), url.database
 
 
+def can_copy_pool(engine: sa.Engine) -> bool:
+    """Return whether a copy of an engine's pool would reach the same database.
+
+    With an in-memory SQLite database, a new connection would see a separate, empty one.
+    """
+    return engine.name != "sqlite" or (
+        isinstance(engine.pool, sa.QueuePool) and ":memory:" not in (engine.url.database or ":memory:")
+    )
+
+
 def display(engine: sa.Engine) -> str:
     """Return an engine's URL without its secrets."""
     return engine.url.set(query={}).render_as_string(hide_password=True)

@@ -12,8 +12,8 @@ import sqlalchemy as sa
 
 from ..errors import OutboxError
 from ..outbox.rows import HEAD_COLUMNS, JOB_COLUMNS, KEPT, LARGE_BYTES, Row
-from ..outbox.store import RELAY_SETTINGS_SQL, Backlog, Key, is_missing_table
-from .engines import display
+from ..outbox.store import RELAY_SETTINGS_SQL, Backlog, Key, exact_matches, is_missing_table
+from .engines import can_copy_pool, display
 
 
 def define_table(name: str, metadata: sa.MetaData) -> sa.Table:
@@ -46,19 +46,25 @@ class CoreTable:
     """Implements `emq.outbox.store.Table`.
 
     For an async engine, pass its ``sync_engine``, and call the methods from inside SQLAlchemy's greenlet.
+
+    Args:
+        connection: an open connection to use. By default, the table connects at first use.
     """
 
-    def __init__(self, table: sa.Table, engine: sa.Engine, *, own_connection: bool) -> None:
+    def __init__(
+        self,
+        table: sa.Table,
+        engine: sa.Engine,
+        *,
+        own_connection: bool = False,
+        connection: sa.Connection | None = None,
+    ) -> None:
         self._table = table
         self._engine = engine
         # The relay's own connection comes from a copy of the engine's pool, which keeps the pool's arguments and event
-        # listeners. The pool of an in-memory SQLite database is not copied, because a new connection would see a
-        # separate, empty database.
-        can_copy = engine.name != "sqlite" or (
-            isinstance(engine.pool, sa.QueuePool) and ":memory:" not in (engine.url.database or ":memory:")
-        )
-        self._own_pool = engine.pool.recreate() if own_connection and can_copy else None
-        self._connection: sa.Connection | None = None
+        # listeners.
+        self._own_pool = engine.pool.recreate() if own_connection and can_copy_pool(engine) else None
+        self._connection = connection
         self._select_heads = sa.select(*table.c[HEAD_COLUMNS])
 
     def take(self, now_ms: int, limit: int) -> list[Row]:
@@ -76,11 +82,13 @@ class CoreTable:
 
     def first(self, column: Key, value: object) -> Row | None:
         c = self._table.c
-        found = self._rows(sa.select(*c[Row._fields]).where(c[column] == value).order_by(c.id).limit(1))
-        return found[0] if found else None
+        found = self._rows(sa.select(*c[Row._fields]).where(c[column] == value).order_by(c.id))
+        return next(iter(exact_matches(found, column, [value])), None)
 
     def heads(self, column: Key, values: Sequence[Any]) -> list[Row]:
-        return self._rows(self._select_heads.where(self._among(column, values)))
+        return exact_matches(
+            self._rows(self._select_heads.where(self._among(column, values))), column, values
+        )
 
     def page(self, after_id: int, limit: int) -> list[Row]:
         id = self._table.c.id

@@ -20,6 +20,7 @@ from ...outbox.store import (
     Key,
     Store,
     Table,
+    exact_matches,
     is_missing_table,
     warn_if_unsupported,
 )
@@ -80,12 +81,13 @@ class _Table:
 
     def first(self, column: Key, value: object) -> Row | None:
         with self._query() as rows:
-            found = rows.filter(**{column: value}).order_by("id").values_list(*Row._fields).first()
-        return found and Row._make(found)
+            found = rows.filter(**{column: value}).order_by("id").values_list(*Row._fields)
+            return next(iter(exact_matches(starmap(Row, found), column, [value])), None)
 
     def heads(self, column: Key, values: Sequence[Any]) -> list[Row]:
         with self._query() as rows:
-            return list(starmap(Row, rows.filter(**{f"{column}__in": values}).values_list(*HEAD_COLUMNS)))
+            found = rows.filter(**{f"{column}__in": values}).values_list(*HEAD_COLUMNS)
+            return exact_matches(starmap(Row, found), column, values)
 
     def page(self, after_id: int, limit: int) -> list[Row]:
         with self._query() as rows:

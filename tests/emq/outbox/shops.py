@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import threading
 from collections.abc import AsyncIterator
 
 import psycopg
@@ -232,3 +233,19 @@ class DjangoShop(Shop):
         connection_created.connect(watch)
         self.callback(connection_created.disconnect, watch)
         return statements
+
+
+class Connections:
+    """Counts an engine's connections through its events, which a copy of its pool must fire too."""
+
+    def __init__(self, engine: sa.Engine) -> None:
+        self.opened = self.open = self.peak = 0
+        self._lock = threading.Lock()
+        sa.event.listen(engine, "connect", lambda *_: self._count(1))
+        sa.event.listen(engine, "close", lambda *_: self._count(-1))
+
+    def _count(self, change: int) -> None:
+        with self._lock:
+            self.opened += change > 0
+            self.open += change
+            self.peak = max(self.peak, self.open)
