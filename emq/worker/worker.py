@@ -55,6 +55,7 @@ from .workload import Workload
 if TYPE_CHECKING:
     from ..outbox.relay import OutboxRelay
     from ..queue.repeats import Repeat
+    from .integrations.database_pools import PoolWatcher
     from .upkeep.heartbeat import Heartbeat
 
 KEEPER_STOP_TIMEOUT_S = 0.5
@@ -297,7 +298,7 @@ class Worker:
         )
         gate = LeaseGate(self._queue.name, self._retries, self._dispatcher.changed)
         heartbeat = self._make_heartbeat()
-        watches = [guard.watch, gate.watch, heartbeat.run, check_permissions]
+        watches = [guard.watch, gate.watch, heartbeat.run, check_permissions, self._make_pool_watcher().watch]
 
         async def watch_from_keeper(connect: Callable[[], Awaitable[Queue]]) -> None:
             await asyncio.gather(*(watch(connect) for watch in watches), return_exceptions=True)
@@ -564,6 +565,11 @@ class Worker:
         from .upkeep.heartbeat import Heartbeat  # deferred: producers do not need it
 
         return Heartbeat(self._dispatcher, self._declarer, self._options.beat_ms, self._health)
+
+    def _make_pool_watcher(self) -> PoolWatcher:
+        from .integrations.database_pools import PoolWatcher  # deferred: producers do not need it
+
+        return PoolWatcher(self._dispatcher.slots, self._outbox_relay.store if self._outbox_relay else None)
 
     def _health(self) -> dict[str, Any]:
         outbox = {"outbox": self._outbox_relay.problem} if self._outbox_relay else {}

@@ -237,6 +237,7 @@ ADVICE = {
     "emq.worker.option_failed": "Make the option's function return a positive integer for every job.",
     "emq.worker.permissions_missing": "Extend the account's ACL as the message says, and restart the worker.",
     "emq.worker.policy_failed": "Make `job_policy` return a `JobPolicy` or `None` for every job.",
+    "emq.worker.pool_full": "Lower `--concurrency`, or enlarge the database pool to one connection for each job.",
     "emq.worker.progress_dropped": _ERROR,
     "emq.worker.settle_refused": f"{_REFUSED} The job may run again.",
     "emq.worker.teardown_failed": "Make the teardown function accept a missing value.",
