@@ -53,6 +53,7 @@ class Workload:
         in_test_thread: runs a blocking call in the only thread that sees a test's transaction.
         refusal_for: returns why the handler cannot run a job, if it can tell in advance.
         report_death: is told the queue, the id and the fencing token of each job that the worker has dead-lettered.
+        log_setup: logs what the tasks' framework found at startup. `emq work` calls it once it has set up logging.
         on_stop: frees the handler's resources, such as child processes, when its worker stops.
         unsupported: for each task that this operating system cannot run, its queue and the reason.
     """
@@ -71,6 +72,7 @@ class Workload:
     in_test_thread: RunBlocking | None = None
     refusal_for: Callable[[Claim], Unrunnable | None] = lambda _: None
     report_death: Callable[[Queue, str, int], Awaitable[None]] | None = None
+    log_setup: Callable[[], None] = lambda: None
     on_stop: Callable[[], Awaitable[None]] | None = None
     unsupported: dict[str, tuple[str, str]] = field(default_factory=dict)
     _relay: OutboxRelay | None = None
