@@ -6,7 +6,7 @@ import functools
 import os
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
-from typing import Any
+from typing import Any, Self
 
 from django.db import DEFAULT_DB_ALIAS
 from django.utils import timezone
@@ -27,8 +27,9 @@ from . import records
 from .calls import Call, ResultId, as_sent, check_queue_name
 from .checks import check_backend
 from .declarations import check_arguments, declare, discover, find, options_of, warn_if_in_script
-from .framework import BaseTaskBackend, InvalidTask, TaskResultDoesNotExist, signals
+from .framework import BaseTaskBackend, InvalidTask, TaskResultDoesNotExist, check_version, signals
 from .isolation import is_testing, private_url
+from .outbox.migrating import check_migration_order
 from .outbox.store import DjangoOutbox
 from .results import TaskResult, build_result
 from .task_class import Task
@@ -53,6 +54,11 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
     supports_defer = True
     supports_get_result = True
     supports_priority = True
+
+    def __new__(cls, *args: Any, **kwargs: Any) -> Self:
+        """Check the framework's version here, because django-tasks 0.11 makes this class abstract."""
+        check_version()
+        return super().__new__(cls)  # type: ignore[no-any-return]
 
     def __init__(self, alias: str, params: Mapping[str, Any]) -> None:
         super().__init__(alias, params)
@@ -106,6 +112,7 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
             queue = _queue(self.active_url, task.queue_name)
             job_id, _ = queue._enqueue(send_one, payload, options, resends=True, attempts=attempts)
         else:
+            check_migration_order(self.outbox.database)
             job_id = mint("JOB")
             self.outbox.insert(
                 Outgoing(task.queue_name, job_id, payload, options), _producer(self.active_url)

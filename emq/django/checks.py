@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from django.apps import apps
@@ -17,6 +17,8 @@ from .framework import task_backends
 from .outbox.store import APP_NAME
 
 OPTIONS = ("URL", "TEST_URL", "RESULT_TTL", "OUTBOX")
+
+_SQLITE_ENGINES = ("django.db.backends.sqlite3", "django.contrib.gis.db.backends.spatialite")
 
 
 def check_backend(backend: Any) -> Iterator[Any]:
@@ -47,13 +49,33 @@ def check_backend(backend: Any) -> Iterator[Any]:
             id="emq.W001",
         )
     for alias, database in settings.DATABASES.items():
-        if database.get("OPTIONS", {}).get("pool") and not database.get("CONN_HEALTH_CHECKS"):
-            yield checks.Warning(
-                "After a database restart, each dropped connection in the pool fails one task.",
-                hint="Set CONN_HEALTH_CHECKS to True.",
-                obj=f"DATABASES[{alias!r}]",
-                id="emq.W002",
-            )
+        yield from _check_database(database, f"DATABASES[{alias!r}]")
+
+
+def _check_database(database: Mapping[str, Any], setting: str) -> Iterator[Any]:
+    options = database.get("OPTIONS", {})
+    if options.get("pool") and not database.get("CONN_HEALTH_CHECKS"):
+        yield checks.Warning(
+            "After a database restart, each dropped connection in the pool fails one task.",
+            hint="Set CONN_HEALTH_CHECKS to True.",
+            obj=setting,
+            id="emq.W002",
+        )
+    # SQLite lets a transaction wait for the write lock only if it has not read yet.
+    locks_first = str(options.get("transaction_mode")).upper() in ("IMMEDIATE", "EXCLUSIVE")
+    if _is_writable_sqlite_file(database) and not locks_first:
+        yield checks.Warning(
+            'While a worker writes to SQLite, requests can fail with "database is locked", and so can tasks.',
+            hint='Add "transaction_mode": "IMMEDIATE" to the OPTIONS of this database.',
+            obj=setting,
+            id="emq.W003",
+        )
+
+
+def _is_writable_sqlite_file(database: Mapping[str, Any]) -> bool:
+    name = str(database.get("NAME"))
+    is_exempt = any(mark in name for mark in (":memory:", "mode=memory", "mode=ro", "immutable=1"))
+    return database.get("ENGINE") in _SQLITE_ENGINES and not is_exempt
 
 
 def _check_outbox(backend: Any, setting: str) -> Iterator[Any]:

@@ -14,7 +14,6 @@ from types import ModuleType
 from typing import Any, TypeVar
 
 from django.conf import settings
-from django.utils.module_loading import autodiscover_modules
 
 from ..app.celery_hints import advice_for, refusing_options
 from ..app.options import TaskOptions
@@ -22,6 +21,7 @@ from ..backoff import Backoff
 from ..durations import Duration
 from ..support.signatures import signature
 from .celery_hints import MISPLACED_OPTIONS, TASK_OPTIONS
+from .discovery import import_tasks_modules, skipped_modules
 from .framework import base
 from .sources import declares_task
 
@@ -134,7 +134,10 @@ def warn_if_in_script(task: Any) -> None:
 
 def discover() -> dict[str, Any]:
     """Import each app's ``tasks`` module and the URLconf, and return every declared task by module path."""
-    autodiscover_modules("tasks")
+    import_tasks_modules()
+    for path in list(_declared):
+        if path.rpartition(".")[0] in skipped_modules:  # it was declared before its module failed
+            _declared.pop(path, None)
     if urlconf := getattr(settings, "ROOT_URLCONF", None):
         import_module(urlconf)
     # A task that was declared for another backend has not registered itself, but `using(backend=...)` can send it here.

@@ -12,9 +12,11 @@ from django.apps import apps
 from django.conf import settings
 
 from ..worker.handlers import EachHandler
+from .discovery import log_skipped_modules
 from .framework import task_backends
 from .handler import project_handler
 from .schedules import schedules_of
+from .signalling import warn_of_unsent_signals
 
 
 def __getattr__(name: str) -> EachHandler:
@@ -33,5 +35,13 @@ def __getattr__(name: str) -> EachHandler:
         return project_handler(turn=turn)
     alias = bytes.fromhex(alias).decode()
     return project_handler(
-        [task_backends[alias]], turn=turn, declarations=lambda queue: schedules_of(queue, alias)
+        [task_backends[alias]],
+        turn=turn,
+        declarations=lambda queue: schedules_of(queue, alias),
+        log_setup=_log_setup,
     )
+
+
+def _log_setup() -> None:
+    log_skipped_modules()
+    warn_of_unsent_signals()

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import functools
 import logging
+import sys
+import weakref
 from contextvars import ContextVar
 from typing import Any
 
@@ -13,9 +15,11 @@ from ..errors import Died
 from ..results import described
 from ..support.escaping import printable
 from ..worker.integrations.sentry import IS_REPORTED
-from .framework import PACKAGE, signals, task_backends
+from .framework import PACKAGE, UNUSED_PACKAGE, signals, task_backends
 from .records import Record
 from .results import TaskResult, build_result
+
+log: logging.Logger = logging.getLogger("emq.worker")
 
 logged_error: ContextVar[BaseException | None] = ContextVar("emq_logged_error", default=None)
 """The current task's exception, if the worker logs it too."""
@@ -45,6 +49,41 @@ def send_death(task: Any, job_id: str, record: Record) -> None:
         logged_error.set(error)
         _is_after_death.set(True)
         send(signals.task_finished, task, job_id, record)
+
+
+def warn_of_unsent_signals() -> None:
+    """Warn of the receivers that listen only to the package that emq does not use. They are never called."""
+    unused = sys.modules.get(f"{UNUSED_PACKAGE}.signals")
+    names = {
+        _name_of(receiver)
+        for signal in ("task_enqueued", "task_started", "task_finished")
+        for receiver in _receivers(getattr(unused, signal, None))
+        if receiver not in _receivers(getattr(signals, signal))
+    }
+    if unheard := sorted(name for name in names if not name.startswith(f"{UNUSED_PACKAGE}.")):
+        log.warning(
+            "emq sends the signals of %s, not those of %s, so it never calls %s. On Django 6, it uses "
+            "django_tasks only if that is in INSTALLED_APPS",
+            PACKAGE,
+            UNUSED_PACKAGE,
+            ", ".join(unheard),
+            extra={"event_key": "emq.django.unsent_signals"},
+        )
+
+
+def _receivers(signal: Any) -> list[Any]:
+    """Return a signal's receivers. Django has no public list of them, so there are none if its own list changes."""
+    try:
+        stored = [entry[1] for entry in signal.receivers]
+    except (AttributeError, LookupError, TypeError):
+        return []
+    receivers = (each() if isinstance(each, weakref.ref) else each for each in stored)
+    return [each for each in receivers if callable(each)]
+
+
+def _name_of(receiver: Any) -> str:
+    named = receiver if hasattr(receiver, "__qualname__") else type(receiver)  # a callable object has no name
+    return f"{named.__module__}.{named.__qualname__}"
 
 
 def _omit_repeated_traceback(record: logging.LogRecord) -> bool:

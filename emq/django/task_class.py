@@ -10,6 +10,9 @@ from ..app.celery_hints import getattr_with, refusing_options
 from .celery_hints import CALL_OPTIONS, TASK_ATTRIBUTES, TASK_OPTIONS
 from .framework import base
 
+# On Django 6, a package may declare its tasks with the backport, which always passes this option before 0.10.
+_OLD_BACKPORT_OPTIONS = {"enqueue_on_commit": "upgrade to django-tasks 0.12 or later, and turn on OUTBOX"}
+
 
 def _inherited(name: str) -> Callable[..., Any]:
     """Return a method that looks up Django's at each call, so that a test's patch of Django's class applies."""
@@ -24,7 +27,7 @@ def _inherited(name: str) -> Callable[..., Any]:
 class Task(base.Task):  # type: ignore[misc]
     """Django's ``Task``, with errors that name the equivalents of Celery's calls, and methods that a test can patch."""
 
-    __init__ = refusing_options("@task", TASK_OPTIONS)(_inherited("__init__"))
+    __init__ = refusing_options("@task", TASK_OPTIONS | _OLD_BACKPORT_OPTIONS)(_inherited("__init__"))
     using = refusing_options("using()", CALL_OPTIONS)(_inherited("using"))
 
     # Django's class refuses every assignment, so `mock.patch` could not replace `enqueue`. Its fields stay frozen.

@@ -138,6 +138,7 @@ ADVICE = {
     "emq.django.options_repeated": "Use one `options` decorator, and a second task for a second schedule.",
     "emq.django.shared_cache": "Change the database number or the server in the cache's `LOCATION`.",
     "emq.django.task_in_script": "Define the task in an installed app's `tasks.py`, and import it from there.",
+    "emq.django.unsent_signals": "Connect the receiver to the package that emq uses, or change which one it uses.",
     "emq.embedded.aof_truncated": "The last writes are lost. Check the jobs from just before the failure.",
     "emq.embedded.data_unreadable": (
         "Read the server's log for the cause. The game refills its queue, so you can then delete the kept "

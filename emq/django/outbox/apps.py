@@ -8,3 +8,7 @@ class OutboxConfig(AppConfig):  # type: ignore[misc]
 
     name = "emq.django.outbox"
     label = "emq_outbox"
+
+    def ready(self) -> None:
+        """Start to follow ``migrate``, which may begin before anything has loaded the backend."""
+        from . import migrating  # noqa: F401
