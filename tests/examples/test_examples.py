@@ -185,6 +185,7 @@ def test_django_jobs_survive_a_cleared_cache_or_the_worker_warns(shop: Shell, fo
 
     assert ("Nightly report" in worker.stdout) == follows_guide
     assert worker.stderr.count("cache.clear()") == (not follows_guide)
+    assert worker.stderr.upper().count("WARNING") == (not follows_guide), worker.stderr
 
 
 def test_django_enqueues_on_commit_under_each_gunicorn_worker_class(shop: Shell) -> None:

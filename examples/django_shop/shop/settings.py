@@ -9,7 +9,6 @@ if "PGDATABASE" in os.environ:
     DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", "NAME": os.environ["PGDATABASE"]}}
 else:
     DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.sqlite3"}}
-    DATABASES["default"]["OPTIONS"] = {"transaction_mode": "IMMEDIATE"}
 
 INSTALLED_APPS = ["django.contrib.auth", "django.contrib.contenttypes", "shop"]
 INSTALLED_APPS += ["emq.django", "emq.django.outbox"]
@@ -18,3 +17,7 @@ INSTALLED_APPS += ["emq.django", "emq.django.outbox"]
 REDIS_URL = os.environ.get("REDIS_URL", "redis://127.0.0.1:6379")
 QUEUE_URL = REDIS_URL + ("&" if "?" in REDIS_URL else "?") + "db=9"
 TASKS = {"default": {"BACKEND": "emq.django.EmqBackend", "OPTIONS": {"URL": QUEUE_URL, "OUTBOX": True}}}
+
+# Otherwise, requests fail with "database is locked" while the worker writes.
+if DATABASES["default"]["ENGINE"] == "django.db.backends.sqlite3":
+    DATABASES["default"].setdefault("OPTIONS", {})["transaction_mode"] = "IMMEDIATE"
