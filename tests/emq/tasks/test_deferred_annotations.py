@@ -54,7 +54,7 @@ def module(request, monkeypatch) -> ModuleType:
     return module
 
 
-@pytest.mark.slow
+# This is not marked as slow, because CI runs only the quick tests on a Python that defers annotations.
 async def test_a_django_task_needs_no_types(module, valkey_url, jobs):
     with django_project(valkey_url, [jobs.name], None):
         greet = django_task(module.greet, queue_name=jobs.name)
