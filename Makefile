@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play tour test test-all test-lowest test-lowest-emq test-python test-django test-platforms coverage faults test-systemd soak soak-workers soak-outbox style lint lint-js types docs site reference bench bench-peers bench-growth audit-deps check-wheels clean picture screenshots freeze-release test-release previous-release
+.PHONY: help install play tour test test-all test-lowest test-lowest-emq test-python test-django test-applications test-platforms coverage faults test-systemd soak soak-workers soak-outbox style lint lint-js types docs site reference bench bench-peers bench-growth audit-deps check-wheels clean picture screenshots freeze-release test-release previous-release
 
 SUPPORTED_PYTHONS := $(shell sed -n 's/.*"Programming Language :: Python :: \(3\.[0-9]*\)".*/\1/p' pyproject.toml)
 IS_USABLE := -c 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1
@@ -18,7 +18,7 @@ BIN := $(VENV)/bin
 CORES := $(shell getconf _NPROCESSORS_ONLN)
 
 help: ## List the targets.
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' Makefile
 
 HAVE_PYTHON = $(PYTHON) $(IS_USABLE) || { echo "$(PYTHON) must be Python 3.11 or later, with venv. Install one (on Debian: sudo apt install python3-venv), or name yours: make $(MAKECMDGOALS) PYTHON=/path/to/python3" >&2; exit 1; }
 
@@ -115,11 +115,18 @@ test-python: $(VENV)/tests previous-release ## Run the quick tests and flows on 
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
 	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) $(ARGS)
 
+PYTHON_FOR_DJANGO_6 := $(or $(WITH),$(firstword $(wildcard $(HOME)/.pyenv/versions/3.1[2-9]*/bin/python)),">=3.12")
+
 test-django: $(VENV)/tests ## Run emq's Django tests and example on Django 6, with Python 3.12 or later, or WITH=VERSION.
-	@$(UV) venv --clear --python $(or $(WITH),$(firstword $(wildcard $(HOME)/.pyenv/versions/3.1[2-9]*/bin/python)),">=3.12") build/$@
+	@$(UV) venv --clear --python $(PYTHON_FOR_DJANGO_6) build/$@
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
 	@$(UV) pip install --python build/$@ "django>=6,<7"
 	@build/$@/bin/python -m pytest tests/emq/django tests/examples/test_examples.py -k django $(ARGS)
+
+test-applications: $(VENV)/tests ## Install Wagtail from PyPI, and edit a new site on emq. It runs on Django 6, or on 5.2 with WITH=3.11.
+	@$(UV) venv --clear --python $(PYTHON_FOR_DJANGO_6) build/$@
+	@$(UV) pip install --python build/$@ --compile-bytecode --reinstall-package emq "./packaging/emq[django]" "wagtail>=8.1,<9" "psycopg[binary,pool]>=3.2,<4"
+	@$(BIN)/python -m pytest tests/applications/checks.py $(ARGS)
 
 test-platforms: $(VENV)/tests ## On Linux, run the quick tests under an imitation of macOS, and emq under Wine. SYSTEM=macos or windows chooses one.
 	@status=0; for system in $(or $(SYSTEM),macos windows); do $(BIN)/python -m tests.platforms.$$system $(ARGS) || status=1; done; exit $$status

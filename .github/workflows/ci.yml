@@ -73,7 +73,7 @@ jobs:
       options: --init --shm-size 2g --privileged
     timeout-minutes: 150
     env:
-      # Every check runs nightly, for a release's tag, and on request.
+      # The full level runs nightly, for a release's tag, and on request.
       LEVEL: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag') && 'full' || '' }}
     steps:
       - name: Install Python and the servers
