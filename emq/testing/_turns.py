@@ -11,8 +11,10 @@ from typing import Any, TypeAlias, TypeVar
 from ..durations import Duration, to_ms
 from ..errors import Died, EmqError
 from ..keys import Keyspace
+from ..outbox.store import Store
 from ..queue.admin import parse_scores
 from ..queue.jobs import Queue
+from ..queue.tick import read_needs
 from ..worker.options import LeaseStats, WorkerStats
 from ..worker.worker import Worker
 
@@ -20,6 +22,28 @@ Stats = TypeVar("Stats", WorkerStats, LeaseStats)
 
 Turn: TypeAlias = tuple[Queue, Callable[[], Worker]]
 """A queue, and a function that returns a new worker for it. Several turns may share a queue."""
+
+
+class _History:
+    """Tells which turns can be left out, because starting a worker costs far more than looking at its queue."""
+
+    def __init__(self) -> None:
+        self._outboxes: dict[Turn, Store | None] = {}
+        self._relayed: set[Store | None] = set()
+
+    def record(self, turn: Turn, worker: Worker) -> None:
+        """Note that a worker has ended. It has relayed its own outbox, but its jobs may have written to another."""
+        self._outboxes[turn] = outbox = worker._workload.outbox()
+        if worker._has_progressed:
+            self._relayed.clear()
+        self._relayed |= {outbox, None}
+
+    async def needs_worker(self, turn: Turn) -> bool:
+        """Return whether a turn has had no worker yet, or may have work in its outbox or its queue."""
+        if turn not in self._outboxes or self._outboxes[turn] not in self._relayed:
+            return True
+        needs = await read_needs(turn[0], waits=False, copies=False)
+        return any((needs.claim, needs.reap, needs.signals, needs.deaths, needs.due_ms == 0))
 
 
 async def take_turns(
@@ -32,13 +56,18 @@ async def take_turns(
     """Run the workers in turn until none finds a job, then skip to the next delayed job, and repeat."""
     remaining_ms = math.inf if skip_delays is True else to_ms(skip_delays or 0, "skip_delays")
     turns, total, idle_skips, last_claimed = deque(first_turns), WorkerStats(), 0, -1
+    history = _History()
     while True:
-        turns_left, idle_skips = len(turns), idle_skips + 1
+        turns_left, idle_skips, is_first = len(turns), idle_skips + 1, True
         while turns_left:
-            queue, make_worker = turns[0]
+            queue, make_worker = turn = turns[0]
             turns.rotate(-1)
-            worker = make_worker()
+            if not (is_first or await history.needs_worker(turn)):
+                turns_left -= 1
+                continue
+            worker, is_first = make_worker(), False
             await worker.run(until_empty=True)
+            history.record(turn, worker)
             stats = worker.stats
             total = _sum_stats(total, stats)
             if raise_errors and stats.dead:

@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 import random
+from collections import Counter
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from itertools import pairwise
 
 import pytest
+import sqlalchemy as sa
 
 import emq
 from emq.keys import Keyspace
+from emq.testing._parts import LoneWorker
+from emq.testing._turns import take_turns
 
 pytestmark = pytest.mark.slow
 
@@ -125,3 +130,52 @@ def test_a_job_that_is_promoted_after_a_worker_s_last_claim_still_runs(emq_worke
     emq_worker(app, skip_delays=True)
 
     assert ran == ["late"]
+
+
+def test_a_skip_starts_no_worker_for_a_queue_with_nothing_due(emq_worker, monkeypatch) -> None:
+    run, started = emq.Worker.run, Counter[str]()
+
+    async def count_and_run(worker, **options):
+        started[worker._queue.name] += 1
+        await run(worker, **options)
+
+    monkeypatch.setattr(emq.Worker, "run", count_and_run)
+    shop = emq.App()
+    tasks = [shop.task(queue=queue, name=queue)(lambda: None) for queue in ("busy", "empty", "later")]
+    shop.enqueue_many(tasks[0].using(delay=timedelta(hours=hours)).prepare() for hours in (1, 2, 3, 4))
+    tasks[2].using(delay=timedelta(days=1)).enqueue()
+
+    assert emq_worker(shop, skip_delays=True).completed == 5
+    assert started == {"busy": 1 + 4, "empty": 1, "later": 1 + 1}
+
+
+def test_jobs_of_two_queues_that_are_due_at_the_end_of_the_skipped_time_both_run(emq_worker) -> None:
+    start(("first", "mail", 1))
+    start(("second", "reports", 1))
+
+    assert emq_worker(app, skip_delays=timedelta(hours=1)).completed == 2
+
+
+async def test_a_job_may_write_to_the_outbox_of_a_worker_that_has_had_its_turn(
+    emq_worker, emq_conn, tmp_path
+):
+    # In `run_tasks`, Django's tasks and an app's have separate workers and separate outboxes.
+    engine, metadata = sa.create_engine(f"sqlite:///{tmp_path}/shop.sqlite3"), sa.MetaData()
+    shop = emq.App(outbox=emq.sqlalchemy.Outbox(engine, metadata))
+    ship = shop.task(name="ship")(lambda: None)
+    metadata.create_all(engine)
+
+    @emq.task
+    def order() -> None:
+        with engine.begin() as transaction:
+            ship.using(transaction=transaction).enqueue()
+
+    default, orders = emq_conn.queue("default"), emq_conn.queue("orders")
+    await order.enqueue(orders)
+    turns = [
+        (queue, partial(LoneWorker, queue, emq.tasks(tasks)))
+        for queue, tasks in [(default, shop), (orders, order)]
+    ]
+
+    assert (await take_turns(turns, False, True, 0)).completed == 2
+    engine.dispose()
