@@ -179,3 +179,32 @@ async def test_a_job_may_write_to_the_outbox_of_a_worker_that_has_had_its_turn(
 
     assert (await take_turns(turns, False, True, 0)).completed == 2
     engine.dispose()
+
+
+@pytest.mark.parametrize("key", ["schedule", "active"])
+def test_a_delay_or_lease_that_ends_during_another_queue_s_turn_is_noticed(emq_worker, key: str) -> None:
+    shop = emq.App()
+    first = shop.task(queue="a", name="first")(lambda: None)
+    handle = first.using(delay=timedelta(hours=1) if key == "schedule" else None).enqueue()
+    if key == "active":
+        first.queue.call(lambda queue: queue.claim(lease_ms=3_600_000))
+
+    @shop.task(queue="b")
+    async def pass_time(job: emq.HeldJob) -> None:
+        await job.source.conn.command("ZADD", getattr(Keyspace("a"), key), "XX", 0, handle.id)
+
+    pass_time.enqueue()
+
+    assert emq_worker(shop).completed == 2
+
+
+@pytest.mark.parametrize("has_hook", [True, False])
+def test_a_parent_that_dies_during_another_queue_s_turn_is_followed_up(emq_worker, has_hook: bool) -> None:
+    shop = emq.App()
+    hook = shop.task(queue="a", name="hook")(lambda: None)
+    parent = shop.task(queue="a", name="parent", on_dead=hook if has_hook else None)(lambda: None)
+    child = shop.task(queue="b", name="child", attempts=1)(lambda: 1 // 0)
+    flow = parent.prepare().after(child.prepare())
+    root = (flow if has_hook else child.prepare().after(flow)).enqueue()
+
+    assert (emq_worker(shop).completed, root.status()) == (has_hook, "dead")
