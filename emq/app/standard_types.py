@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import types
 import typing
@@ -11,7 +12,7 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import MISSING, dataclass, fields, is_dataclass
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
-from enum import Enum, EnumType
+from enum import Enum, EnumType, Flag
 from functools import cache, partial
 from pathlib import Path, PurePath
 from typing import Any, NamedTuple, get_args, get_origin, get_type_hints
@@ -37,11 +38,13 @@ class Reader(NamedTuple):
         json_types: the JSON types that it accepts. A union chooses its member by these.
         read: the conversion, which is only called with those types.
         part: returns the reader of a list's item by its index, of a dict's value by its key, or of a dict's `KEYS`.
+        yielded_types: those of its ``json_types`` that it leaves to any other member of a union that accepts them.
     """
 
     json_types: Collection[type]
     read: Callable[[Any], Any]
     part: Callable[[Any], Reader] = lambda _: ANY_READER
+    yielded_types: Collection[type] = ()
 
     def __call__(self, json_value: object) -> Any:
         """Return the converted value. A mismatch can raise any exception, because dataclasses may validate."""
@@ -68,7 +71,7 @@ class Parameters:
         for name, value in json_object.items():
             if name not in readers:
                 raise ValueError(f"{name!r:.60} is unexpected")
-            json_types, read, _ = readers[name]
+            json_types, read, _, _ = readers[name]
             try:
                 # This runs for every argument of every job, so skip `Reader.__call__` unless the type is wrong.
                 values[name] = read(value) if type(value) in json_types else readers[name](value)
@@ -177,7 +180,7 @@ def _reader(annotation: Any, scope: _Scope) -> Reader:
     if origin in (typing.Union, types.UnionType):
         return _union_reader([_reader(element, scope) for element in type_args])
     if origin is typing.Literal or isinstance(annotation, EnumType):
-        return _choice_reader(list(type_args or annotation))
+        return _choice_reader(annotation)
     if origin in _COLLECTIONS or (origin is tuple and (not type_args or type_args[1:] == (...,))):
         make_collection, item_reader = (
             _COLLECTIONS.get(origin, tuple),
@@ -244,30 +247,70 @@ def _union_reader(readers: Collection[Reader]) -> Reader:
     int_reader, float_readers = _SCALARS[int], (_SCALARS[float], _SCALARS[timedelta])
     for member in sorted(readers, key=lambda member: member is not int_reader):
         for kind in member.json_types:
+            if kind in member.yielded_types:
+                continue
             if kind in by_type and not (by_type[kind] is int_reader and member in float_readers):
                 raise UnsupportedType(f"two members of the union have the same JSON type, {kind.__name__}")
             by_type.setdefault(kind, member)
+    yielded = {kind: member for member in readers for kind in member.yielded_types if kind not in by_type}
+    by_type |= yielded
     return Reader(
         by_type.keys(),
         lambda json_value: by_type[type(json_value)].read(json_value),
         lambda key: by_type[list if type(key) is int else dict].part(key),
+        yielded.keys(),
     )
 
 
-def _choice_reader(members: list[object]) -> Reader:
-    json_values = [member.value if isinstance(member, Enum) else member for member in members]
-    if not all(isinstance(value, abc.Hashable) for value in json_values):
+def _choice_reader(annotation: Any) -> Reader:
+    """Return the reader for an enum or a ``Literal``."""
+    members = list(get_args(annotation) or annotation)
+    values = [member.value if isinstance(member, Enum) else member for member in members]
+    if not all(isinstance(value, abc.Hashable) for value in values):
         raise UnsupportedType("an enum has unhashable values")
-    by_value = {(type(value), value): member for value, member in zip(json_values, members, strict=True)}
+    by_value, other_members, other_types = {}, [], set()
+    for value, member in zip(values, members, strict=True):
+        if type(value) in JSON_TYPES:
+            by_value[type(value), value] = member
+            continue
+        with contextlib.suppress(
+            TypeError, ValueError
+        ):  # a member without a JSON form fails only its own calls
+            other_types.add(type(json.loads(json.dumps(member, default=to_json))))
+            other_members.append(member)
 
-    def read(json_value: object) -> object:
-        if (type(json_value), json_value) not in by_value:
-            raise ValueError(
-                f"must be one of {', '.join(map(repr, json_values)):.200}, not {json_value!r:.60}"
-            )
-        return by_value[type(json_value), json_value]
+    def read(json_value: Any) -> object:
+        if type(json_value) not in (list, dict) and (type(json_value), json_value) in by_value:
+            return by_value[type(json_value), json_value]
+        for member in other_members:
+            if _is_json_of(member, json_value):
+                return member
+        if isinstance(annotation, EnumType) and issubclass(annotation, Flag):
+            with contextlib.suppress(ValueError):
+                if isinstance(flags := annotation(json_value), Flag) and flags.value == json_value:
+                    return flags
+        raise ValueError(f"must be one of {', '.join(map(repr, values)):.200}, not {json_value!r:.60}")
 
-    return Reader({kind for kind, _ in by_value}, read)
+    # Earlier releases compared a union's members by the types of their values. Those types still decide whether a
+    # union is ambiguous, because such a union goes to pydantic, whose format differs.
+    value_types = set(map(type, values))
+    return Reader(value_types | other_types, read, yielded_types=other_types - value_types)
+
+
+def _is_json_of(value: Any, json_value: Any) -> bool:
+    """Return whether parsed JSON is the form of ``value``. Each process lists a set's items in its own order."""
+    if isinstance(value, dict):
+        is_aligned = type(json_value) is dict and value.keys() == json_value.keys()
+        return is_aligned and all(_is_json_of(item, json_value[key]) for key, item in value.items())
+    if isinstance(value, list | tuple | set | frozenset):
+        if type(json_value) is not list or len(value) != len(json_value):
+            return False
+        if isinstance(value, list | tuple):
+            return all(map(_is_json_of, value, json_value))
+        return all(any(_is_json_of(item, json_item) for json_item in json_value) for item in value)
+    if isinstance(value, JSON_TYPES):
+        return bool(value == json_value) and isinstance(value, bool) == isinstance(json_value, bool)
+    return _is_json_of(to_json(value), json_value)
 
 
 def _tuple_reader(item_readers: list[Reader]) -> Reader:
