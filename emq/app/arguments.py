@@ -123,7 +123,7 @@ class Arguments:
 
     def _codec(self, hint: Any, subject: str, is_required: bool) -> Codec:
         if self._strict:
-            return Codec(hint, subject)
+            return Codec(hint, subject, self._warn_once, strict=True)
         try:
             return Codec(hint, subject, self._warn_once)
         except MalformedArgument as error:
@@ -146,7 +146,7 @@ class Arguments:
         if not self._has_warned:
             self._has_warned = True
             log.warning(
-                "%s changes in transit: %s, or refuse such calls with strict=True",
+                "%s changes in transit: %s",
                 subject,
                 change,
                 extra={"event_key": "emq.tasks.argument_changed"},

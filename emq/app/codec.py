@@ -15,7 +15,7 @@ from typing import Any, Union, cast, get_args, get_origin
 
 from ..errors import MalformedArgument
 from ..support.interrupts import reraise_if_interrupt
-from .conversions import check_conversion, describe_changed_field, equal
+from .conversions import OR_STRICT, check_conversion, describe_changed_dataclass, equal
 from .orm_rows import row_advice
 from .standard_types import JSON_TYPES, Reader, UnsupportedType, reader, to_json
 
@@ -36,6 +36,7 @@ class Codec:
         subject: what the values are, for error messages.
         on_change: if given, values of built-in types may be converted in transit. It receives the subject and a
             description of each change that the annotation does not imply. Without it, values must round-trip.
+        strict: values must round-trip even with ``on_change``, which then hears only of equal lookalikes.
         lazy: use the built-in form, and examine a dataclass only when a value contains one.
 
     Raises:
@@ -48,11 +49,13 @@ class Codec:
         subject: str,
         on_change: Callable[[str, str], None] | None = None,
         *,
+        strict: bool = False,
         lazy: bool = False,
     ) -> None:
         self._annotation = annotation
         self._subject = subject
-        self._on_change = on_change
+        self._on_change = on_change or (lambda *_: None)
+        self._strict = strict or on_change is None
         self._dump: Callable[[object], object] | None = None
         self._has_dataclass = self._has_aliases = False
         try:
@@ -77,7 +80,7 @@ class Codec:
                 raise UnsupportedType(f"{unsupported}; for more types, pip install pydantic") from None
         pydantic_type = PydanticType(annotation)
         self._dump = pydantic_type.dump
-        self._on_change = None  # custom serializers can lose data in any way, as `SecretStr` does
+        self._strict = True  # custom serializers can lose data in any way, as `SecretStr` does
         return Reader(JSON_TYPES, pydantic_type.read)
 
     def _constructor_of(self, kind: Any) -> Callable[..., object]:
@@ -103,8 +106,18 @@ class Codec:
             decoded_value = self._previous_reader(json.loads(text))
         except ValueError as error:
             raise ValueError(f"{error}; {cure}") from error
-        if self._on_change is None and not equal(value, decoded_value):
+        if self._strict and not equal(value, decoded_value):
             raise ValueError(f"it could arrive as {_short_repr(decoded_value)}; {cure}")
+
+    def _warn_of_invalid_value(self, value: object, text: str) -> None:
+        """Warn that a value with aliases fails validation, or raise if earlier releases refused to send it."""
+        self._previous_reader(json.loads(text))
+        check_conversion(value, json.loads(text), self._previous_reader, [])
+        self._on_change(
+            self._subject,
+            "a dataclass with aliases fails validation when it is built again, so the worker will refuse the job. "
+            f"Pass valid values and make the validators safe to repeat{OR_STRICT}",
+        )
 
     def encode(self, value: object) -> str:
         """Return ``value`` as JSON text, after checking that it can be decoded.
@@ -131,23 +144,35 @@ class Codec:
         try:
             text = dumps(value if self._dump is None else self._dump(value))
             text.encode()  # raises an error if the text contains a lone surrogate
-            decoded_value = self.reader(json.loads(text))
+            try:
+                decoded_value = self.reader(json.loads(text))
+            except Exception as error:  # a validator may raise anything
+                reraise_if_interrupt(error)
+                if self._strict or not self._has_aliases:
+                    raise
+                self._warn_of_invalid_value(value, text)
+                return text
             if self._has_aliases:
                 self._require_previous_release_can_read(value, text)
+            lookalikes: list[str] = []
             try:
-                if equal(value, decoded_value):
+                if equal(value, decoded_value, lookalikes):
+                    if lookalikes:
+                        self._on_change(self._subject, lookalikes[0])
                     return text
             except Exception as error:  # a custom __eq__ failed, or the value is too deep to compare
                 reraise_if_interrupt(error)
-                if self._on_change is None:
+                if self._strict:
                     raise
-            if self._on_change is not None:
+            if not self._strict:
                 # Parse again, because a dataclass may have modified what it was given.
                 json_value = json.loads(text)
-                if change := check_conversion(value, json_value, self.reader):
-                    self._on_change(self._subject, f"{change}. Annotate the exact type")
+                if change := check_conversion(value, json_value, self.reader, lookalikes):
+                    self._on_change(self._subject, f"{change}. Annotate the exact type{OR_STRICT}")
+                elif lookalikes:
+                    self._on_change(self._subject, lookalikes[0])
                 elif self._has_dataclass and (
-                    change := describe_changed_field(value, json_value, self.reader, decoded_value)
+                    change := describe_changed_dataclass(value, json_value, self.reader, decoded_value)
                 ):
                     self._on_change(self._subject, change)
                 return text

@@ -11,6 +11,7 @@ from pydantic import AliasChoices, AliasPath, ConfigDict, PydanticUserError, Typ
 from pydantic_core import ArgsKwargs, to_json
 
 from ..support.interrupts import reraise_if_interrupt
+from .conversions import equal
 from .standard_types import UnsupportedType
 
 _CONFIG = ConfigDict(ser_json_bytes="base64", val_json_bytes="base64")  # as in `standard_types`
@@ -82,9 +83,12 @@ class _ConstructorByName:
             instance = kind.__new__(kind)
             validate(ArgsKwargs((), given), self_instance=instance, by_alias=by_alias, by_name=True)
         except Exception as error:
-            # Earlier releases ran such a job without validating its aliased fields, so it must still run.
             reraise_if_interrupt(error)
-            return kind(**values)
+            # The class's own constructor gives the aliased fields their defaults, which it does not validate. Its
+            # result is right only if the sender had those values too.
+            instance = kind(**values)
+            if not all(equal(values[name], getattr(instance, name)) for name in values.keys() & self.aliases):
+                raise
         return instance
 
     @cached_property

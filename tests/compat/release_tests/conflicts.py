@@ -11,6 +11,11 @@ _EARLY = Path(__file__).with_name("80f80da.txt").read_text("utf-8").splitlines()
 # The releases whose tests fail, the reason, and a part of each test's id.
 CONFLICTS = [
     (
+        ["904c78c"],
+        "A dataclass with aliases that fails validation in the worker no longer runs with its defaults.",
+        ["test_an_aliased_value_that_fails_validation_is_still_sent_with_a_warning"],
+    ),
+    (
         ["74df03b"],
         "The greeting's button leaves a fresh post in place, and a test looks for it at the end of the chat.",
         ["test_five_people_play_for_five_weeks_without_typing_a_command[chosen time]"],

@@ -131,8 +131,68 @@ def test_an_aliased_value_that_fails_validation_is_still_sent_with_a_warning(cap
     limited = Limited()
     limited.max_rows = -5
 
-    assert send(Limited, limited) == Limited()
+    task = echo(list[Limited])
+    payload = task.payload([limited])
+
+    assert json.loads(payload)["arguments"] == {"value": [{"max_rows": -5}]}
+    assert ["-5" in record.getMessage() for record in records(caplog, WARNING)] == [False]
+    with pytest.raises(ValueError, match="greater than 0"):
+        decode(task, payload)
+    with pytest.raises(MalformedArgument, match="greater than 0"):
+        echo(Limited, strict=True).payload(limited)
+
+
+def test_an_aliased_value_that_its_own_constructor_rejects_is_still_refused():
+    @pydantic.dataclasses.dataclass(config=CAMEL | ConfigDict(validate_by_name=True))
+    class Limited:
+        max_rows: Annotated[int, Field(gt=0)] = 1
+
+    with pytest.raises(MalformedArgument, match="greater than 0"):
+        echo(Limited).payload({"max_rows": -5})
+
+
+def test_an_aliased_value_whose_validator_crashes_the_second_time_is_still_sent_with_a_warning(caplog):
+    @pydantic.dataclasses.dataclass(config=CAMEL)
+    class Filter:
+        tag_names: Annotated[list[str], pydantic.BeforeValidator(lambda text: text.split())] = ()
+
+    assert '["a","b"]' in echo(Filter).payload(Filter(tagNames="a b"))
     assert len(records(caplog, WARNING)) == 1
+
+
+def test_a_job_whose_aliased_value_fails_validation_only_in_the_worker_does_not_run(emq_worker):
+    app, users, ran = emq.App(), {7}, []
+
+    def require_user(user_id: int) -> int:
+        if user_id not in users:
+            raise ValueError("no such user")
+        return user_id
+
+    @pydantic.dataclasses.dataclass(config=CAMEL)
+    class Erase:
+        user_id: Annotated[int, AfterValidator(require_user)] = 0
+        dry_run: bool = False
+
+    @app.task(attempts=1)
+    def erase(request: Erase) -> None:
+        ran.append(request)
+
+    erase.enqueue(Erase(userId=7, dryRun=True))
+    users.clear()
+
+    with pytest.raises(emq.Died, match="no such user"):
+        emq_worker(app, raise_errors=True)
+    assert not ran
+
+
+def test_a_default_that_would_fail_validation_still_arrives(caplog):
+    @pydantic.dataclasses.dataclass(config=CAMEL)
+    class Search:
+        limit: int
+        search_text: str = Field(default_factory=lambda: "", min_length=1)
+
+    assert send(Search, Search(limit=5)) == Search(limit=5)
+    assert not records(caplog, WARNING)
 
 
 def test_the_refusal_of_an_aliased_dataclass_names_a_setting_that_cures_it():
