@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import logging
+import os
 import sys
 from collections.abc import Callable
 from traceback import walk_stack
@@ -14,19 +16,40 @@ from .options import TaskOptions
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
+class _Module(NamedTuple):
+    """A module's name, and its file if it has one."""
+
+    name: str | None
+    file: str | None
+
+    def is_same(self, other: _Module) -> bool:
+        """Return whether two modules have the same source. A script that is also imported has two names."""
+        if self.name != other.name and self.file and other.file:
+            with contextlib.suppress(OSError):
+                return os.path.samefile(self.file, other.file)
+        return self.name == other.name
+
+
 class _Definition(NamedTuple):
     """A task's function and options, and the import that defined the task.
 
     Attributes:
-        module: the name of the module that was being imported. A factory or a decorator may live in another module.
+        home: the module that has the function's source.
+        module: the module that was being imported. A factory or a decorator may live in another module.
         execution: an object that is new each time that module is imported or reloaded.
     """
 
     function: Callable[..., object]
     options: TaskOptions
-    origin: str
-    module: str | None
+    qualname: str
+    home: _Module
+    module: _Module
     execution: object
+
+    @property
+    def origin(self) -> str:
+        """The function's full name."""
+        return f"{self.home.name}.{self.qualname}"
 
 
 class TaskNames:
@@ -45,15 +68,21 @@ class TaskNames:
         name = options.name
         frames = (frame for frame, _ in walk_stack(sys._getframe()) if frame.f_code.co_name == "<module>")
         module = next((frame.f_globals for frame in frames), globals())
-        origin = f"{function.__module__}.{getattr(function, '__qualname__', name)}"
-        new = _Definition(function, options, origin, module.get("__name__"), module.get("__spec__") or module)
+        new = _Definition(
+            function,
+            options,
+            getattr(function, "__qualname__", name),
+            _Module(function.__module__, getattr(sys.modules.get(function.__module__), "__file__", None)),
+            _Module(module.get("__name__"), module.get("__file__")),
+            module.get("__spec__") or module,
+        )
         old = self._definitions.get(name, new)
-        if old.origin != origin:
+        if old.qualname != new.qualname or not old.home.is_same(new.home):
             raise MalformedArgument(
-                f"{old.origin} and {origin} are both named {name!r}; rename one with @app.task(name=...)"
+                f"{old.origin} and {new.origin} are both named {name!r}; rename one with @app.task(name=...)"
             )
         self._definitions[name] = new
-        is_reimport = old.module == new.module and old.execution is not new.execution
+        is_reimport = old.module.is_same(new.module) and old.execution is not new.execution
         if old is new or is_reimport or name in self._warned:
             return
         if old.function != function:
@@ -72,7 +101,7 @@ class TaskNames:
         log.warning(
             "task %s is defined again by %s, so %s",
             name,
-            origin,
+            new.origin,
             problem,
             extra={"event_key": "emq.tasks.name_repeated"},
         )

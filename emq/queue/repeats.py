@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import logging
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
+from functools import lru_cache
 from typing import TypeAlias
 from zoneinfo import ZoneInfo
 
@@ -30,6 +32,8 @@ REPEAT_FIELDS = ("every_ms", "cron", "template", "group", "overlap")
 
 _SKIPPED, _PILING_UP = 2, 3  # replies of lua/repeat_fire.lua
 _PILE_WARNING_INTERVAL_MS = 3_600_000
+_CRON_FIELDS = {"second": 60, "minute": 60, "hour": 24, "day": 31, "month": 12, "weekday": 7}
+"""The fields of a cron expression, each with the number of its values. The first is optional."""
 
 log: logging.Logger = logging.getLogger("emq.repeats")
 log.addFilter(sanitize_record)
@@ -152,6 +156,7 @@ class Repeats:
 
         When clocks go forward for daylight saving time, an occurrence in the skipped period fires immediately after the
         change. When clocks go back and an hour occurs twice, an expression that names that hour fires only once.
+        Both rules need five fields, with a minute and an hour that do not begin with ``*``.
 
         Args:
             name, payload, group, overlap: as for :meth:`every`.
@@ -171,6 +176,7 @@ class Repeats:
         require_length(expression, REPEAT_CHARS, "a cron expression")
         schedule = " ".join([*expression.split(), tz])
         first_due_ms = _next_cron_time(schedule, await self._now())
+        _warn_of_long_step(expression)
         return await self._register(name, "cron", schedule, first_due_ms, payload, group, overlap)
 
     async def cancel(self, name: str) -> bool:
@@ -339,6 +345,22 @@ def require_cron(expression: object, tz: str) -> None:
         raise MalformedArgument(f"cron must be an expression such as '0 3 * * *', not {expression!r:.60}")
     require_length(expression, REPEAT_CHARS, "a cron expression")
     _next_cron_time(f"{expression} {tz}", unix_ms())
+    _warn_of_long_step(expression)
+
+
+@lru_cache(maxsize=1_000)
+def _warn_of_long_step(expression: str) -> None:
+    """Warn once if a valid cron expression has a step that exceeds its field, as ``*/90`` does for minutes."""
+    for text, (name, size) in zip(reversed(expression.split()), reversed(_CRON_FIELDS.items()), strict=False):
+        if any(int(step) > size for step in re.findall("/([0-9]+)", text)):
+            log.warning(
+                "in the cron expression %r, the %s field's step is above %d, so it matches only its first value. "
+                "For an interval, use every= or repeats.every",
+                expression,
+                name,
+                size,
+                extra={"event_key": "emq.repeats.step_too_long"},
+            )
 
 
 def _interval_ms(interval: int | timedelta) -> int:

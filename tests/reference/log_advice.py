@@ -179,6 +179,7 @@ ADVICE = {
     ),
     "emq.repeats.not_copied": "Turn on the server's persistence, or register the repeats again after a loss.",
     "emq.repeats.piling_up": "Set `overlap=False`, or add workers if the queue has a backlog.",
+    "emq.repeats.step_too_long": "Replace `cron` with `every`.",
     "emq.repeats.restored": (
         "Check the server's persistence. Enqueue lost jobs again, and reapply pauses and lane settings."
     ),
@@ -186,7 +187,7 @@ ADVICE = {
     "emq.server.unavailable": "Restore the queue server. It is logged once per outage or refused step.",
     "emq.server.unsupported": "Upgrade or reconfigure the server as the message says.",
     "emq.tasks.app_hidden": "Run `emq work MODULE:app`. Until then, jobs in its outbox stay unsent.",
-    "emq.tasks.argument_changed": "Annotate the type that callers pass, or change the dataclass as the message says.",
+    "emq.tasks.argument_changed": "Change the annotation, the argument or its class, as the message says.",
     "emq.tasks.call_dropped": "In a `def` task, annotate the job as `emq.SyncJob`.",
     "emq.tasks.calls_refused": "Read each handle's `refused`, correct the cause, and enqueue those calls again.",
     "emq.tasks.connection_discarded": "Nothing, unless it repeats. Then check the database.",

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import importlib
 import re
+import runpy
 import sys
 import textwrap
 from datetime import timedelta
@@ -16,6 +17,7 @@ from emq.app import handles
 from emq.cli.runner.config import Config
 from emq.console.pages.parts import preview
 from emq.monitoring.metrics import of_worker
+from emq.queue import repeats
 from emq.testing import run_until_empty
 from tests.support.log_events import records
 
@@ -179,6 +181,56 @@ def test_a_module_that_is_imported_again_replaces_its_task_in_silence(load, capl
 
     assert last is not first
     assert not records(caplog, "emq.tasks.name_repeated")
+
+
+@pytest.mark.parametrize("form", DEFINITIONS)
+@pytest.mark.parametrize("run_name", ["__main__", "__mp_main__"])
+def test_a_script_that_is_also_imported_replaces_its_task_in_silence(load, caplog, tmp_path, form, run_name):
+    # `uvicorn.run("main:web")` imports the script that calls it.
+    source = "from shared_app import *\n" + DEFINITIONS[form].format(name="welcome") + "import first_tasks\n"
+    (tmp_path / "first_tasks.py").write_text(source)
+
+    script = runpy.run_path(f"{tmp_path}/./first_tasks.py", run_name=run_name)
+
+    assert len(script["app"].tasks) == 1
+    assert not records(caplog, "emq.tasks.name_repeated")
+
+
+def test_another_function_or_another_file_cannot_take_a_task_s_name(load):
+    first = load("first_tasks", "@app.task\ndef send(): ...\ndef post(): ...\n")
+
+    with pytest.raises(emq.errors.MalformedArgument, match="rename one"):
+        first.app.task(name="send")(first.post)
+    with pytest.raises(emq.errors.MalformedArgument, match="rename one"):
+        load("second_tasks", "@app.task\ndef send(): ...\n")
+
+
+@pytest.mark.parametrize(
+    ("expression", "warnings"),
+    [
+        ("*/90 * * * *", 1),
+        ("0,5/61 * * * *", 1),
+        ("0 */25 * * *", 1),
+        ("0 0 */32 * *", 1),
+        ("0 0 1 */13 *", 1),
+        ("0 0 * * */8", 1),
+        ("*/90 * * * * *", 1),
+        ("0 0 */36 * * *", 1),
+        ("*/60 */24 */31 */12 */7", 0),
+        ("*/60 */60 */24 */31 */12 */7", 0),
+        ("0-30/15,45 9 * * MON-FRI", 0),
+    ],
+)
+async def test_a_cron_step_beyond_its_field_is_reported_once(jobs, caplog, expression, warnings):
+    for declares_task in (True, False):
+        repeats._warn_of_long_step.cache_clear()
+        caplog.clear()
+        if declares_task:
+            emq.App().task(name="sync", cron=expression)(lambda: None)
+            assert len(records(caplog, "emq.repeats.step_too_long")) == warnings
+        await jobs.repeats.cron("sync", expression, "")
+        logged = records(caplog, "emq.repeats.step_too_long")
+        assert ["every=" in record.getMessage() for record in logged] == [True] * warnings
 
 
 @pytest.mark.parametrize(
