@@ -46,6 +46,7 @@ from ..worker.leasing.lease import Lease, now
 from ..worker.options import MAX_ATTEMPTS, WorkerOptions, WorkerStats
 from ..worker.worker import Worker
 from ..worker.workload import Workload
+from ._engines import shares_one_connection
 from ._parts import LoneWorker
 from ._turns import Stats, Turn, take_turns  # noqa: F401 - an earlier release had Stats here
 
@@ -170,7 +171,8 @@ async def run_until_empty(
 
     A failed job is retried immediately, unless ``options`` or the job's task sets a backoff. A job with an
     unknown task or mismatched arguments fails too, because there is no other worker to wait for. The
-    schedules that tasks declare are not registered.
+    schedules that tasks declare are not registered. Unless ``options`` sets ``concurrency``, jobs run one at a time if
+    the outbox or Flask-SQLAlchemy has an engine with a single shared connection (``StaticPool``).
 
     Args:
         queue, handler, batch, options: as for `emq.Worker`.
@@ -207,6 +209,8 @@ async def _test_run(
     middleware = [record_error, *options.middleware] if raise_errors else options.middleware
     with unfrozen(asyncio.get_running_loop()) if "freezegun" in sys.modules else contextlib.nullcontext():
         async with lifespan() as state:
+            if options.concurrency is None and shares_one_connection(Workload.of(handler)):
+                options = replace(options, concurrency=1)
             try:
                 yield replace(options, middleware=middleware, lifespan=lambda: contextlib.nullcontext(state))
             except Died as death:
