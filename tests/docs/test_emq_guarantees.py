@@ -1,4 +1,4 @@
-"""The manual's claims about order, retention and cron expressions hold with the defaults."""
+"""The manual's claims about order, retention, cron expressions and tests hold with the defaults."""
 
 from __future__ import annotations
 
@@ -8,6 +8,8 @@ import pytest
 
 import emq
 from emq.queue.repeats import Repeats
+from tests.docs.files import ROOT
+from tests.docs.reader import Reader
 
 
 @pytest.mark.parametrize("options", [{}, {"priority": 5}, {"lane": emq.group("CUS", 7)}], ids=str)
@@ -53,3 +55,33 @@ async def test_cron_accepts_either_day_field_and_can_name_the_first_saturday(emq
     (repeat,) = await repeats.browse()
 
     assert [time.day for time in repeat.times(12) if (time.year, time.month) == (2027, 2)] == days
+
+
+LEAKING_TESTS = """
+```python
+# test_outbox.py
+import pytest
+from letters import app, engine, send
+
+@pytest.mark.parametrize("turn", range(2))
+def test_only_this_test_s_job_runs(emq_worker, turn):
+    for is_left_behind in (False, True):
+        with engine.begin() as transaction:
+            send.using(transaction=transaction).enqueue("ada@example.org")
+        assert is_left_behind or emq_worker(app).completed == 1
+```
+"""
+
+
+@pytest.mark.slow
+def test_the_testing_page_s_fixture_keeps_outbox_jobs_from_later_tests_and_real_workers(
+    tmp_path, monkeypatch
+):
+    development = tmp_path / "development.sqlite3"
+    monkeypatch.setenv("DATABASE_URL", f"sqlite:///{development}")
+
+    Reader(tmp_path, f"unix://{tmp_path}/none").run_page(
+        (ROOT / "docs/emq/testing.md").read_text("utf-8") + LEAKING_TESTS
+    )
+
+    assert not development.exists()

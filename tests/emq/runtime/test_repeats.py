@@ -147,6 +147,11 @@ async def test_times_skipped_or_repeated_by_daylight_saving_fire_once() -> None:
     assert times("30 2 * * * Europe/Berlin", 2027, 10, 31, 1, 10)[0] == "01 01:30"
     # A wildcard hour continues through both passes.
     assert times("*/30 * * * * Europe/Berlin", 2027, 10, 31, 0, 30) == ["31 01:00", "31 01:30", "31 02:00"]
+    # With a field for seconds or a wildcard minute, a skipped time does not fire, and a repeated one fires twice.
+    assert times("0 30 2 * * * Europe/Berlin", 2027, 3, 27, 1, 30)[0] == "29 00:30"
+    assert times("0 30 2 * * * Europe/Berlin", 2027, 10, 30, 0, 30) == ["31 00:30", "31 01:30", "01 01:30"]
+    assert times("*/30 2 * * * Europe/Berlin", 2027, 3, 27, 1, 30)[0] == "29 00:00"
+    assert times("*/30 2 * * * Europe/Berlin", 2027, 10, 30, 0, 30) == ["31 00:00", "31 00:30", "31 01:00"]
 
 
 async def test_worker_fires_due_repeats_without_waiting_for_its_tick(conn: emq.Connector, queue: str) -> None:
