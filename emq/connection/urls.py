@@ -152,13 +152,22 @@ _SCHEMES: dict[str, tuple[Kind, bool]] = {
 _SCHEMES |= {name.replace("redis", "valkey", 1): kind for name, kind in _SCHEMES.items() if name != "unix"}
 
 
+def url_text(url: object) -> str:
+    """Return the text of a URL, which may be a library's URL object, such as Pydantic's ``RedisDsn``."""
+    if isinstance(url, str):
+        return url
+    if hasattr(url, "scheme") and not isinstance(url, tuple):  # urllib's results do not convert to their text
+        return str(url)
+    raise MalformedUrl(f"a server URL must be a string, not {type(url).__name__}")
+
+
 def parse_url(url: str) -> Endpoint:
     """Parse a server URL.
 
     Raises:
         MalformedUrl: the URL is invalid. The message explains how to fix the URL and never includes a password.
     """
-    if not isinstance(url, str) or "://" not in url:
+    if "://" not in (url := url_text(url)):
         raise MalformedUrl(f"a server URL must start with {_SCHEMES_HINT}")
     scheme, rest = url.split("://", 1)
     kind, tls = _SCHEMES.get(scheme.lower(), (None, False))

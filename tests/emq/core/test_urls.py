@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from urllib.parse import urlsplit
+
+import pydantic
 import pytest
 
 import emq
@@ -144,3 +147,17 @@ def test_a_quote_or_space_that_a_shell_kept_is_named(url: str) -> None:
 def test_a_password_or_a_socket_s_path_may_end_with_a_space() -> None:
     assert parse_url("redis://h?password=a ").options["password"] == "a "
     assert parse_url("unix:///run/a ").options["path"] == "/run/a "
+
+
+async def test_a_url_object_of_pydantic_is_read_as_its_text(valkey_url: str) -> None:
+    endpoint = parse_url(pydantic.RedisDsn("rediss://ada:p%40ss@h:1/2"))
+
+    assert endpoint == parse_url("rediss://ada:p%40ss@h:1/2")
+    async with emq.connect(pydantic.AnyUrl(valkey_url)) as conn:
+        assert await conn.command("ECHO", "hello") == b"hello"
+
+
+@pytest.mark.parametrize("url", [None, b"redis://h", pydantic.SecretStr("redis://h"), urlsplit("redis://h")])
+def test_any_other_type_of_url_is_refused_by_name(url: object) -> None:
+    with pytest.raises(MalformedUrl, match=type(url).__name__):
+        parse_url(url)
