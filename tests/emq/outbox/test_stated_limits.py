@@ -1,0 +1,73 @@
+"""The limits that the manual states for SQLAlchemy applications are real, and its remedies work."""
+
+from __future__ import annotations
+
+import pydantic
+import pytest
+import sqlalchemy as sa
+from sqlalchemy import orm
+
+from emq.errors import OutboxError
+
+pytestmark = pytest.mark.parametrize("empty_database_url", ["sqlite"], indirect=True)
+
+
+class ItemUpdate(pydantic.BaseModel):
+    title: str | None = None
+    description: str | None = None
+
+
+def test_in_memory_a_status_rolls_back_the_callers_transaction(shop):
+    engine = shop.use_engine(sa.make_url("sqlite://"))
+    shop.metadata.create_all(engine)
+    with engine.begin() as connection:
+        shop.note.using(transaction=connection).enqueue("order").status()
+
+        assert connection.execute(shop.table.select()).all() == []
+
+
+def test_on_a_file_a_cancel_after_a_write_finds_the_database_locked(shop):
+    handle = shop.commit("order")
+    with shop.use_engine(shop.url, connect_args={"timeout": 0}).begin() as connection:
+        connection.execute(shop.orders.insert().values(id=1))
+        with pytest.raises(OutboxError, match="database is locked"):
+            shop.note.handle(handle.id).cancel()
+
+
+async def test_a_partial_update_must_be_passed_as_a_dict(shop, conn):
+    @shop.app.task(queue=shop.queue)
+    def with_model(changes: ItemUpdate) -> None:
+        shop.ran.append(changes.model_dump(exclude_unset=True))
+
+    @shop.app.task(queue=shop.queue)
+    def with_dict(changes: dict) -> None:
+        shop.ran.append(changes)
+
+    await with_model.aenqueue(ItemUpdate(title="a"))
+    await with_dict.aenqueue(ItemUpdate(title="b").model_dump(exclude_unset=True))
+    await shop.worker(conn, concurrency=1).run(until_empty=True)
+
+    assert shop.ran == [{"title": "a", "description": None}, {"title": "b"}]
+
+
+@pytest.mark.parametrize(("closes", "saved"), [(True, [1, 2]), (False, [1])])
+async def test_a_scoped_session_survives_a_failed_flush_only_with_the_middleware(shop, conn, closes, saved):
+    class Base(orm.DeclarativeBase): ...
+
+    class Order(Base):
+        __table__ = shop.orders
+
+    session = orm.scoped_session(orm.sessionmaker(shop.engine))
+    shop.app.middleware = [lambda job: session()] if closes else []
+
+    @shop.app.task(queue=shop.queue, attempts=1)
+    def save(id: int) -> None:
+        session.add(Order(id=id))
+        session.flush()
+        session.commit()
+        shop.ran.append(id)
+
+    await shop.app.aenqueue_many([save.prepare(id) for id in (1, 1, 2)])
+    await shop.worker(conn, concurrency=1).run(until_empty=True)
+
+    assert shop.ran == saved
