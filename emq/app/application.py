@@ -14,7 +14,7 @@ from zoneinfo import ZoneInfo
 
 from .. import sync
 from ..backoff import Backoff
-from ..connection.urls import DEFAULT_URL, parse_url
+from ..connection.urls import DEFAULT_URL, parse_url, url_text
 from ..durations import Duration
 from ..errors import EmqError, MalformedArgument
 from ..keys import Keyspace
@@ -113,7 +113,7 @@ class App:
     @property
     def url(self) -> str:
         """The queue server's URL, including any credentials. Changing it after first use raises `emq.EmqError`."""
-        return self._url or os.environ.get("REDIS_URL") or DEFAULT_URL
+        return url_text(self._url or os.environ.get("REDIS_URL") or DEFAULT_URL)
 
     @url.setter
     def url(self, url: str | None) -> None:

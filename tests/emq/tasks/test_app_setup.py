@@ -8,12 +8,17 @@ import socket
 import threading
 from datetime import UTC, datetime, timedelta
 
+import pydantic
 import pytest
 
 import emq
 from emq.connection.urls import parse_url
 from emq.testing import run_until_empty
 from tests.support.waiting import running, until
+
+
+def test_a_url_object_is_kept_as_its_text():
+    assert emq.App(pydantic.RedisDsn("redis://queue.example:1/2")).url == "redis://queue.example:1/2"
 
 
 def test_the_url_can_be_set_until_first_use(valkey_url, queue):
