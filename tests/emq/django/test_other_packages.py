@@ -15,9 +15,15 @@ from django.apps import apps
 from django.conf import settings
 from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
+from django.core.management import call_command
+from django.db import connections
+from django.db.models.signals import pre_migrate
 from django.dispatch import Signal
+from sqlalchemy import make_url
 
-from tests.emq.django.in_process import django_project
+from emq.errors import OutboxError
+from emq.worker.workload import Workload
+from tests.emq.django.in_process import DATABASE, django_handler, django_project, django_task
 from tests.support.log_events import records
 
 pytestmark = pytest.mark.slow
@@ -69,6 +75,10 @@ def other_signals(configured, monkeypatch):
     return signals
 
 
+def log_setup() -> None:
+    Workload.of(django_handler()).log_setup()
+
+
 class Monitor:
     def record(self, **kwargs):
         pass
@@ -77,18 +87,18 @@ class Monitor:
 @pytest.mark.parametrize("name", ["task_enqueued", "task_started", "task_finished"])
 @pytest.mark.parametrize("options", [{}, {"weak": False, "sender": Monitor}], ids=["weak", "strong"])
 def test_a_receiver_of_only_the_other_packages_signal_is_reported(other_signals, name, options, caplog):
-    from emq.django.signalling import signals, warn_of_unsent_signals
+    from emq.django.signalling import signals
 
     monitor, other, own = Monitor(), getattr(other_signals, name), getattr(signals, name)
-    warn_of_unsent_signals()
+    log_setup()
     other.connect(monitor.record, **options)
     own.connect(monitor.record, dispatch_uid="monitor")
     try:
-        warn_of_unsent_signals()
+        log_setup()
         assert records(caplog, "emq.django.unsent_signals") == []
 
         own.disconnect(dispatch_uid="monitor")
-        warn_of_unsent_signals()
+        log_setup()
     finally:
         own.disconnect(dispatch_uid="monitor")
         other.disconnect(monitor.record, sender=options.get("sender"))
@@ -148,14 +158,13 @@ def write_distribution(folder: Path, name: str, tasks_source: str, contains: str
 @pytest.mark.parametrize("folder", ["site-packages", "dist-packages"])
 def test_a_dependencys_tasks_for_another_queue_are_skipped_whole(add_app, folder, caplog):
     from emq.django.declarations import discover
-    from emq.django.discovery import log_skipped_modules
 
     caplog.set_level("INFO")
     name = add_app(f"from {OWN} import task\n@task\ndef early(): ...\nimport huey.contrib.djhuey", folder)
 
     assert f"{name}.tasks.early" not in discover()
 
-    log_skipped_modules()
+    log_setup()
     assert (f"{name}.tasks", "huey") in [each.args for each in records(caplog, "emq.django.tasks_skipped")]
 
 
@@ -240,6 +249,25 @@ def test_the_backport_may_use_djangos_name_for_an_invalid_task(tmp_path, emq_ser
     check = run_django(tmp_path, emq_server, "check", settings=settings)
 
     assert check.returncode == 0, check.stderr
+
+
+def test_a_missing_outbox_is_blamed_on_a_migration_only_while_one_runs(valkey_url, queue, tmp_path):
+    def enqueue(**kwargs):
+        task.enqueue()
+
+    with django_project(valkey_url, [queue], make_url(f"sqlite:///{tmp_path}/db.sqlite3")):
+        task = django_task(lambda: None, queue_name=queue)
+        call_command("migrate", "emq_outbox", "zero", database=DATABASE, verbosity=0)
+        with pytest.raises(OutboxError) as afterwards:
+            enqueue()
+        pre_migrate.connect(enqueue)
+        with pytest.raises(OutboxError, match="0001_initial"):
+            call_command("migrate", database=DATABASE, verbosity=0)
+        pre_migrate.disconnect(enqueue)
+        call_command("migrate", database=DATABASE, verbosity=0)
+        connections.close_all()
+
+    assert "0001_initial" not in str(afterwards.value)
 
 
 MIGRATION = """
