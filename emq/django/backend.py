@@ -62,9 +62,9 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
 
     def __init__(self, alias: str, params: Mapping[str, Any]) -> None:
         super().__init__(alias, params)
-        self.url: str = self.options.get("URL") or os.environ.get("REDIS_URL") or DEFAULT_URL
+        self.url: str = str(self.options.get("URL") or os.environ.get("REDIS_URL") or DEFAULT_URL)
         self.result_ttl: Duration = self.options.get("RESULT_TTL", DEFAULT_RESULT_TTL)
-        self.test_url: str | None = self.options.get("TEST_URL")
+        self.test_url: str | None = str(url) if (url := self.options.get("TEST_URL")) else None
         database = self.options.get("OUTBOX")
         self.outbox: DjangoOutbox | None = (
             DjangoOutbox(DEFAULT_DB_ALIAS if database is True else database) if database else None

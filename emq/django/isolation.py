@@ -56,7 +56,7 @@ def app_test_url() -> str | None:
     if not is_testing():
         return None
     urls = (backend.get("OPTIONS", {}).get("TEST_URL") for backend in getattr(settings, "TASKS", {}).values())
-    return next(filter(None, urls), None) or private_url()
+    return next((str(url) for url in urls if url), None) or private_url()
 
 
 AppProducer.find_test_url = app_test_url

@@ -19,6 +19,7 @@ from django.core.management import call_command
 from django.db import connections
 from django.db.models.signals import pre_migrate
 from django.dispatch import Signal
+from pydantic import RedisDsn
 from sqlalchemy import make_url
 
 from emq.errors import OutboxError
@@ -126,6 +127,18 @@ def test_an_old_backport_is_refused_only_where_emq_uses_it(configured, release, 
 def test_an_old_backport_that_declares_a_task_is_named(configured):
     with pytest.raises(TypeError, match=r"django-tasks 0\.12"):
         import_module(OWN).default_task_backend.task_class(func=print, enqueue_on_commit=None)
+
+
+def test_a_url_object_is_held_as_text(configured, monkeypatch):
+    from emq.django import EmqBackend, isolation
+
+    url = "redis://127.0.0.1:1/9"
+    settings.TASKS["default"]["OPTIONS"] = {"URL": RedisDsn(url), "TEST_URL": RedisDsn(url)}
+    monkeypatch.setattr(isolation, "is_testing", lambda: True)
+
+    backend = EmqBackend("default", settings.TASKS["default"])
+
+    assert [backend.url, backend.test_url, isolation.app_test_url()] == [url] * 3
 
 
 @pytest.fixture
