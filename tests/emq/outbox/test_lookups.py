@@ -31,8 +31,10 @@ def job_id(shop) -> str:
 
 
 @pytest.fixture
-def engine(shop, job_id):
-    return shop.use_engine(shop.url, **SMALL_POOL)
+def engine(shop, store, job_id):
+    # Early releases of SQLAlchemy 2.0 give aiosqlite no pool by default.
+    poolclass = sa.AsyncAdaptedQueuePool if store == "async" else sa.QueuePool
+    return shop.use_engine(shop.url, poolclass=poolclass, **SMALL_POOL)
 
 
 @pytest.fixture
@@ -231,6 +233,7 @@ async def test_cancelled_lookups_return_at_once_and_leave_no_connection(shop, en
         running.cancel()
         waiting.cancel()
         await asyncio.wait([running, waiting])
+        assert async_extra.open == 1  # other lookups may be about to use it
 
     await until(lambda: (async_extra.opened, async_extra.open) == (1, 0))
     assert await shop.note.async_handle(job_id).status() == "pending"
