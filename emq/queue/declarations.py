@@ -223,27 +223,28 @@ class Declarations:
     async def _renew(self, declaration: Declaration) -> bool:
         """Apply and renew a declaration. Return false instead if another worker's setting has replaced it."""
         conn, key, setting = self._queue.conn, self._keys.declared + declaration.name, str(declaration)
-        if not isinstance(declaration, Schedule):
-            task_key = _task_key(self._queue, declaration.lane)
-            try:
-                await conn.command("SET", task_key, declaration.task, "EX", DECLARATION_TTL_S)
-            except ServerRefused as error:
-                if error.code == "OOM":  # a full server still runs jobs, and it accepts the limit itself
-                    await declaration.apply(self._queue)
-                raise
         # `setting` is stored on the server, where workers of other emq releases compare it with their own text. Every
         # release must therefore produce the same text for the same setting. Do not reword a declaration's `__str__`.
         #
         # If two workers declare different settings under one name, the one that started last wins, and the other
         # stops renewing. If they kept overwriting each other, a repeat's next due time would be reset each time.
-        if self._has_synced and await conn.command("GET", key) not in (None, setting.encode()):
+        stored = await conn.command("GET", key) if self._has_synced else None
+        if stored not in (None, setting.encode()):
             return False
         commands = [
             ("SET", key, setting, "EX", DECLARATION_TTL_S),
             ("SADD", self._keys.declarations, declaration.name),
         ]
-        for reply in await conn.pipeline(commands):
-            checked(reply)
+        if not isinstance(declaration, Schedule):
+            task_key = _task_key(self._queue, declaration.lane)
+            commands.append(("SET", task_key, declaration.task, "EX", DECLARATION_TTL_S))
+        try:
+            for reply in await conn.pipeline(commands):
+                checked(reply)
+        except ServerRefused as error:
+            if error.code == "OOM" and not isinstance(declaration, Schedule):
+                await self._apply_on_full_server(declaration, is_stored=stored is not None)
+            raise
         if await declaration.apply(self._queue):
             self.log.info(
                 "registered %s in queue %s: %s",
@@ -253,6 +254,25 @@ class Declarations:
                 extra={"event_key": "emq.declarations.registered"},
             )
         return True
+
+    async def _apply_on_full_server(self, declaration: Limit | Rate, *, is_stored: bool) -> None:
+        """Apply a limit or a rate, unless a later worker may have replaced it.
+
+        A full server still runs jobs, and accepts the setting itself. It refuses to store a declaration, but can extend
+        or delete one.
+        """
+        conn, key = self._queue.conn, self._keys.declared + declaration.name
+        if is_stored:
+            keys = (key, _task_key(self._queue, declaration.lane))
+            await conn.pipeline([("PEXPIRE", each, DECLARATION_TTL_S * 1_000) for each in keys])
+        elif self._has_synced:
+            # The declaration is gone, so the setting in force may be that of a worker that started later.
+            settings = self._keys.glimit if isinstance(declaration, Limit) else self._keys.grate
+            if await conn.command("HGET", settings, declaration.lane) is not None:
+                return
+        elif await conn.command("GET", key) not in (None, str(declaration).encode()):
+            await conn.command("DEL", key)  # otherwise the earlier worker would apply its setting again
+        await declaration.apply(self._queue)
 
     async def _names(self) -> set[str]:
         names: list[bytes] = [*await self._queue.conn.command("SMEMBERS", self._keys.declarations)]

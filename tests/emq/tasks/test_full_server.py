@@ -14,6 +14,7 @@ import pytest
 
 import emq
 from emq.keys import Keyspace
+from emq.queue.declarations import Declarations, Limit, Rate
 from tests.emq.control.command import lines, run_here
 from tests.emq.control.work_command import work_command
 from tests.emq.outbox.shops import AppShop
@@ -183,3 +184,73 @@ async def test_an_app_that_uses_everything_drains_a_full_server(
 
     assert (ran["cron"], shop.ran) == (1, ["sent before", "committed while full"])
     assert [len(records(caplog, f"emq.server.{event}")) for event in ("unavailable", "recovered")] == [1, 1]
+
+
+LANE = emq.group("TSK", "work")
+
+
+class Deploy:
+    """The declarations of an old worker, and of a new one that has lowered them."""
+
+    def __init__(self, server, jobs: emq.Queue) -> None:
+        self.server, self.jobs, self.keys = server, jobs, Keyspace(jobs.name)
+        self.old, self.new = (
+            Declarations(jobs, [Limit("work", LANE, count), Rate("work", LANE, count, 1_000)])
+            for count in (9, 2)
+        )
+        self.stored = [f"{self.keys.declared}{kind}:{LANE}" for kind in ("limit", "rate", "lane")]
+
+    def set_full(self, is_full: bool) -> None:
+        self.server.command("CONFIG", "SET", "maxmemory", int(is_full))
+
+    async def limits_after(self, *workers: Declarations) -> list[int]:
+        """Sync each worker in turn. Return the limit after each sync, which the rate must equal."""
+        limits = []
+        for worker in workers:
+            with contextlib.suppress(emq.ServerRefused):
+                await worker.sync()
+            limit, rate = await self.jobs.conn.pipeline(
+                [("HGET", key, LANE) for key in (self.keys.glimit, self.keys.grate)]
+            )
+            assert rate.split()[0] == limit
+            limits.append(int(limit))
+        return limits
+
+
+@pytest.fixture
+async def deploy(own_real_server):
+    async with emq.connect(own_real_server.url) as conn:
+        yield Deploy(own_real_server, conn.queue("default"))
+
+
+@pytest.mark.parametrize("starts_when_full", [False, True])
+async def test_the_later_worker_s_limits_hold_on_a_full_server(deploy, starts_when_full):
+    old, new = deploy.old, deploy.new
+    await old.sync()
+    deploy.set_full(starts_when_full)
+    assert await deploy.limits_after(new) == [2]
+    deploy.set_full(True)
+
+    assert await deploy.limits_after(old, new, old) == [2, 2, 2]
+    await deploy.jobs.conn.command("DEL", *deploy.stored)  # as when they expire
+    assert await deploy.limits_after(old, new, old) == [2, 2, 2]
+
+
+async def test_a_worker_keeps_its_declarations_until_a_full_server_has_room(deploy):
+    await deploy.limits_after(deploy.old, deploy.new)
+    deploy.set_full(True)
+    await deploy.jobs.conn.pipeline([("PEXPIRE", key, 30_000) for key in deploy.stored])
+    await deploy.jobs.lanes.limit(LANE, 9)  # an old worker of emq 0.10.0 does this
+
+    assert await deploy.limits_after(deploy.new) == [2]
+    assert min(await deploy.jobs.conn.pipeline([("PTTL", key) for key in deploy.stored])) > 30_000
+    deploy.set_full(False)
+    assert await deploy.limits_after(deploy.old, deploy.new) == [2, 2]
+
+
+async def test_a_worker_restores_the_limits_that_a_full_server_has_lost(deploy):
+    await deploy.new.sync()
+    deploy.server.command("FLUSHALL")
+    deploy.set_full(True)
+
+    assert await deploy.limits_after(deploy.new) == [2]
