@@ -10,8 +10,9 @@ from contextvars import Context, ContextVar, Token
 from typing import Any
 
 RECONNECT_INTERVAL_S = 5.0
-"""Django lets a backend close its connection after each request, which is how Memcached's backend recovers from a
-restart of its server. A backend that is lent to jobs is closed only this often.
+"""Django closes a Memcached backend after each request, which is how it recovers from a restart of its server. One
+that is lent to jobs is closed only this often. Other backends are never closed, because several of them may share a
+pool, as django-redis's do, and closing one would cut the connections of running jobs.
 """
 
 _WITHOUT_CONNECTIONS = frozenset(
@@ -33,6 +34,8 @@ class CacheLoan:
         self._pool, self._home = pool, home
         self._lazy = {name: SimpleLazyObject(functools.partial(self._create, name)) for name in pool.aliases}
         self._created: dict[str, Any] = {}
+        # This omits a backend from startup, because the application may have kept that one for all its jobs.
+        self._memcached: list[Any] = []
         self._close_at = time.monotonic() + RECONNECT_INTERVAL_S
 
     def enter(self, changes: list[Token[Any]]) -> None:
@@ -41,18 +44,15 @@ class CacheLoan:
         caches, has_own = pool.caches, pool.variable.get(None) is not None
         if not has_own:
             changes.append(pool.variable.set(pool.empty_value or {}))
-        for alias in backends:
+        for alias, backend in backends.items():
             # `caches[alias]` would create a backend if the context has none.
-            if has_own and self._home is pool.first and hasattr(caches._connections, alias):
-                backends[alias] = caches[alias]
-            else:
-                caches[alias] = backends[alias]
-        if (now := time.monotonic()) > self._close_at:
+            if not (has_own and self._home is pool.first and hasattr(caches._connections, alias)):
+                caches[alias] = backend
+        if self._memcached and (now := time.monotonic()) > self._close_at:
             self._close_at = now + RECONNECT_INTERVAL_S
-            for alias, backend in backends.items():
-                if backend is not self._lazy[alias]:
-                    with contextlib.suppress(Exception):  # its next use reports a backend that is broken
-                        backend.close()
+            for backend in self._memcached:
+                with contextlib.suppress(Exception):  # its next use reports a backend that is broken
+                    backend.close()
 
     def give_back(self) -> None:
         """Make the backends available again. Call this once nothing but `last_call` can use them."""
@@ -63,8 +63,12 @@ class CacheLoan:
             last_call.add_done_callback(lambda _: self._home.append(self))
 
     def _create(self, alias: str) -> Any:
-        self._created[alias] = self._pool.caches.create_connection(alias)
-        return self._created[alias]
+        from django.core.cache.backends.memcached import BaseMemcachedCache
+
+        backend = self._created[alias] = self._pool.caches.create_connection(alias)
+        if isinstance(backend, BaseMemcachedCache):
+            self._memcached.append(backend)
+        return backend
 
 
 class _Pool:

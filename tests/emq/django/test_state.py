@@ -12,7 +12,9 @@ import asgiref
 import pytest
 from asgiref.sync import sync_to_async
 from django.core.cache import cache, caches
+from django.core.cache.backends.base import BaseCache
 from django.core.cache.backends.locmem import LocMemCache
+from django.core.cache.backends.memcached import BaseMemcachedCache
 from django.test import override_settings
 from django.urls import get_script_prefix, get_urlconf, set_script_prefix, set_urlconf
 from django.utils import timezone, translation
@@ -243,16 +245,33 @@ async def test_a_backend_returns_when_the_thread_of_a_timed_out_job_has_ended(ap
     assert users[0] is not users[1]
 
 
-@pytest.mark.parametrize("used_at_startup", [False, True])
-async def test_a_backend_may_close_its_connection_now_and_then(app, jobs, monkeypatch, used_at_startup):
+class CountedMemcached(Counted, BaseMemcachedCache):
+    def __init__(self, name, params):
+        BaseCache.__init__(self, params)
+        self.closed = 0
+        self.created.append(self)
+
+
+@pytest.mark.parametrize(
+    ("backend", "used_at_startup", "expected"),
+    [
+        ("CountedMemcached", False, [0, 0, 1, 1]),
+        ("CountedMemcached", True, [0] * 4),
+        ("Counted", False, [0] * 4),
+    ],
+)
+async def test_only_a_memcached_backend_that_no_other_job_can_use_is_closed_now_and_then(
+    app, jobs, monkeypatch, backend, used_at_startup, expected
+):
     clock = SimpleNamespace(now=0)
     monkeypatch.setattr(django_cache_loans, "time", SimpleNamespace(monotonic=lambda: clock.now))
-    if used_at_startup:
-        cache.get("key")
-    task, closed = define(app, jobs.name, "def", lambda: cache.get("key")), []
+    task, closed = define(app, jobs.name, "def", lambda: cache.make_key("key")), []
 
-    for clock.now in (0, 1, 60, 61):
-        await work(jobs, app, task, 1)
-        closed.append(Counted.created[0].closed)
+    with override_settings(CACHES={"default": {"BACKEND": f"{__name__}.{backend}"}}):
+        if used_at_startup:
+            cache.make_key("key")
+        for clock.now in (0, 1, 60, 61):
+            await work(jobs, app, task, 1)
+            closed.append(Counted.created[0].closed)
 
-    assert closed == [0, 0, 1, 1]
+    assert closed == expected
