@@ -139,6 +139,7 @@ ADVICE = {
     "emq.django.shared_cache": "Change the database number or the server in the cache's `LOCATION`.",
     "emq.django.task_in_script": "Define the task in an installed app's `tasks.py`, and import it from there.",
     "emq.django.unsent_signals": "Connect the receiver to the package that emq uses, or change which one it uses.",
+    "emq.django.unsupported_version": "Upgrade emq, or return to the earlier versions of Django and asgiref.",
     "emq.embedded.aof_truncated": "The last writes are lost. Check the jobs from just before the failure.",
     "emq.embedded.data_unreadable": (
         "Read the server's log for the cause. The game refills its queue, so you can then delete the kept "

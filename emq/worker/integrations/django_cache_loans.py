@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import functools
 import time
 from concurrent.futures import Future
 from contextvars import Context, ContextVar, Token
 from typing import Any
+
+from .django_versions import warn_of_unsupported_version
 
 RECONNECT_INTERVAL_S = 5.0
 """Django closes a Memcached backend after each request, which is how it recovers from a restart of its server. One
@@ -32,7 +35,7 @@ class CacheLoan:
 
         self.last_call: Future[Any] | None = None
         self._pool, self._home = pool, home
-        self._lazy = {name: SimpleLazyObject(functools.partial(self._create, name)) for name in pool.aliases}
+        self._lazy = {name: SimpleLazyObject(functools.partial(self._create, name)) for name in pool.views}
         self._created: dict[str, Any] = {}
         # This omits a backend from startup, because the application may have kept that one for all its jobs.
         self._memcached: list[Any] = []
@@ -45,8 +48,7 @@ class CacheLoan:
         if not has_own:
             changes.append(pool.variable.set(pool.empty_value or {}))
         for alias, backend in backends.items():
-            # `caches[alias]` would create a backend if the context has none.
-            if not (has_own and self._home is pool.first and hasattr(caches._connections, alias)):
+            if not (has_own and self._home is pool.first and pool.views[alias].all(initialized_only=True)):
                 caches[alias] = backend
         if self._memcached and (now := time.monotonic()) > self._close_at:
             self._close_at = now + RECONNECT_INTERVAL_S
@@ -75,6 +77,8 @@ class _Pool:
     """The loans for one value of the ``CACHES`` setting.
 
     Attributes:
+        views: for each cache to lend, a copy of ``caches`` that lists only that one. It tells whether the context has
+            the backend, whereas ``caches[alias]`` would create it.
         variable: the context variable in which Django keeps the backends.
         empty_value: its value without backends. In an older asgiref, that is a dictionary, which jobs must not share.
         first: holds, while it is free, the one loan that keeps any backends that the worker's context already has. So
@@ -84,7 +88,7 @@ class _Pool:
 
     caches: Any
     settings: dict[str, dict[str, Any]]
-    aliases: list[str]
+    views: dict[str, Any]
     variable: ContextVar[Any]
     empty_value: Any
 
@@ -92,13 +96,18 @@ class _Pool:
         from django.core.cache import caches
 
         self.caches, self.settings = caches, caches.settings
-        self.aliases = [
-            alias for alias, one in self.settings.items() if one.get("BACKEND") not in _WITHOUT_CONNECTIONS
-        ]
+        self.views = {}
         probe = Context()
         probe.run(caches.__setitem__, "probe", None)
         probe.run(caches.__delitem__, "probe")
-        [(self.variable, self.empty_value)] = probe.items()
+        if len(probe) == 1:
+            [(self.variable, self.empty_value)] = probe.items()
+            for alias, one in self.settings.items():
+                if one.get("BACKEND") not in _WITHOUT_CONNECTIONS:
+                    self.views[alias] = copy.copy(caches)
+                    self.views[alias].settings = {alias: one}
+        else:
+            warn_of_unsupported_version()
         self.first: list[CacheLoan] = []
         self.others: list[CacheLoan] = []
         self.first.append(CacheLoan(self, self.first))
@@ -112,7 +121,7 @@ def lend_caches(changes: list[Token[Any]]) -> CacheLoan | None:
     global _pool
     if _pool is None or _pool.settings is not _pool.caches.settings:  # a test may override them
         _pool = _Pool()
-    if not _pool.aliases:
+    if not _pool.views:
         return None
     try:
         loan = (_pool.first or _pool.others).pop()

@@ -13,14 +13,16 @@ This module does nothing until the application has configured Django.
 
 from __future__ import annotations
 
+import functools
 import sys
 from collections.abc import Awaitable, Callable
-from contextvars import ContextVar, Token, copy_context
-from threading import get_ident
+from contextvars import Context, ContextVar, Token, copy_context
+from threading import Thread, get_ident
 from typing import Any, TypeVar
 
 from ..running.slots import after_threads
 from .django_cache_loans import CacheLoan, lend_caches
+from .django_versions import warn_of_unsupported_version
 
 T = TypeVar("T")
 
@@ -53,7 +55,11 @@ def wait_for_sync_thread() -> None:
     """Keep a cancelled job's caches until its calls of ``sync_to_async`` have ended, which its slot does not track."""
     from asgiref.sync import SyncToAsync
 
-    executor = SyncToAsync.context_to_thread_executor.get(SyncToAsync.thread_sensitive_context.get())
+    try:
+        executor = SyncToAsync.context_to_thread_executor.get(SyncToAsync.thread_sensitive_context.get())
+    except (AttributeError, LookupError):
+        warn_of_unsupported_version()
+        return
     if executor is not None and (loan := _current_loan.get(None)) is not None:
         loan.last_call = executor.submit(int)  # the executor has one thread, so this ends after the others
 
@@ -83,6 +89,7 @@ def call_with_own_state(function: Callable[[], T]) -> T:
 
 def _take_state(changes: list[Token[Any]]) -> CacheLoan | None:
     """Give the current context its URL prefix and cache backends."""
+    _check_asgiref()
     if prefix := sys.modules["django.conf"].settings.FORCE_SCRIPT_NAME:
         from django.urls import get_script_prefix, set_script_prefix
 
@@ -108,8 +115,34 @@ def reveal_state(*, detach: bool = False) -> list[Token[Any]]:
             if getattr(value, "thread_id", thread) != thread:
                 hidden[variable] = value
     if hidden and (restore := getattr(sys.modules.get("asgiref.sync"), "_restore_context", None)):
-        restore(hidden)
+        try:
+            restore(hidden)
+        except Exception:
+            warn_of_unsupported_version()
     return changes
+
+
+@functools.cache
+def _check_asgiref() -> None:
+    """Warn unless `reveal_state` works. If asgiref renamed what it looks for, it would silently do nothing."""
+    from asgiref.local import Local
+
+    local, startup, seen = Local(), Context(), []
+
+    def job() -> None:
+        reveal_state(detach=True)
+        seen.append(getattr(local, "owner", None))
+        local.owner = "job"
+
+    startup.run(setattr, local, "owner", "startup")
+    thread = Thread(target=startup.copy().run, args=[job], name="emq-asgiref-check")
+    try:
+        thread.start()
+    except RuntimeError:  # the process can start no more threads, which must not fail an async job
+        return
+    thread.join()
+    if [*seen, startup.run(getattr, local, "owner")] != ["startup", "startup"]:
+        warn_of_unsupported_version()
 
 
 def _is_configured() -> bool:
