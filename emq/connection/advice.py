@@ -65,7 +65,8 @@ def silence_advice(endpoint: Endpoint) -> str:
         return DOWN_ADVICE
     cure = "does not serve TLS, use a redis://" if endpoint.tls else "requires TLS, use a rediss://"
     return (
-        f"If that port {cure} URL. Otherwise check the address, and that the server is running and reachable"
+        f"If that port {cure} URL. Otherwise check the address, and that the server is running and reachable. "
+        "For a slow one, raise the URL option socket_connect_timeout, which all of a host's addresses share"
     )
 
 

@@ -22,6 +22,7 @@ from redis.asyncio.sentinel import MasterNotFoundError, Sentinel, SentinelConnec
 from redis.backoff import NoBackoff
 
 from ..errors import HandshakeRefused, NotSent, Unreachable
+from .addresses import try_every_address
 from .advice import DOWN_ADVICE, SENTINEL_ADVICE, handshake_advice, hangup_advice, silence_advice, with_advice
 from .credentials import fetch_credentials
 from .handshake import check_version
@@ -59,7 +60,7 @@ class Server:
 
     def __init__(self, pool: ConnectionPool, address: str, endpoint: Endpoint) -> None:
         self._verifier = Verifier(endpoint)
-        self._verifier.install(pool)
+        self._adapt(pool)
         self._pool = pool
         self._timeout_s = endpoint.socket_timeout_s
         self._endpoint = endpoint
@@ -71,6 +72,10 @@ class Server:
         self._closed = False
         self.address = address
         self.lost: int = 0
+
+    def _adapt(self, pool: ConnectionPool) -> None:
+        try_every_address(pool)
+        self._verifier.install(pool)  # last, because it opens a new socket for each name that it tries
 
     async def take(self) -> Wire:
         """Return an open, version-checked connection for exclusive use.
@@ -309,7 +314,7 @@ class SentinelServer(Server):
         # emq's parser is therefore set on each client's pool afterwards.
         for sentinel in self._sentinels.sentinels:
             sentinel.connection_pool.connection_kwargs["parser_class"] = Parser
-            self._verifier.install(sentinel.connection_pool)
+            self._adapt(sentinel.connection_pool)
 
     async def close(self) -> None:
         """Close the connections to the master and the sentinels."""
