@@ -12,6 +12,7 @@ import threading
 from collections.abc import Iterator, Sequence
 
 from ..errors import EmqError
+from ..support.signals import hangup_would_kill
 from ..support.subprocesses import describe_exit, die_with_parent
 from .runner.config import start_worker_logging
 from .runner.shutdown import STOP_SIGNALS, restore_default_signals
@@ -57,6 +58,8 @@ def _watch(folders: Sequence[str]) -> Iterator[list[str]]:
 
     for signum in STOP_SIGNALS:
         signal.signal(signum, stop)
+    if hangup_would_kill():
+        signal.signal(signal.SIGHUP, lambda *_: stopping.set())
     for changes in watchfiles.watch(
         *folders,
         watch_filter=watchfiles.PythonFilter(),

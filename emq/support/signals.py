@@ -1,4 +1,4 @@
-"""Lets a signal end the process even if it is a container's first.
+"""Helpers for signals' default actions, which differ for a container's first process.
 
 The kernel drops any signal for which PID 1 has no handler, so there the default action does nothing.
 """
@@ -25,6 +25,13 @@ def let_sigterm_kill() -> None:
     if os.getpid() == 1 and signal.getsignal(signal.SIGTERM) is signal.SIG_DFL:
         with contextlib.suppress(ValueError):  # only the main thread can handle signals
             signal.signal(signal.SIGTERM, _exit_as_if_killed)
+
+
+def hangup_would_kill() -> bool:
+    """Return whether SIGHUP would kill this process. It would not under ``nohup``, as PID 1, or with a handler."""
+    return (
+        hasattr(signal, "SIGHUP") and os.getpid() != 1 and signal.getsignal(signal.SIGHUP) is signal.SIG_DFL
+    )
 
 
 def _exit_as_if_killed(signum: int, frame: FrameType | None) -> NoReturn:

@@ -168,6 +168,7 @@ async def _serve(
                 finishing = Finishing(must_finish, group.stop_claiming, stop)
                 options = replace(options, middleware=[finishing.count, *options.middleware])
                 shutdown.on_signal(finishing.stop, start_deadline=False)
+            shutdown.stop_on_hangup()  # only now, because the lifespan may have set its own handler
             has_started = True
             report(
                 ready=True, extra_shutdown_s=math.inf if must_finish else _extra_shutdown_s(config, options)

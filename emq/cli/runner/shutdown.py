@@ -1,4 +1,4 @@
-"""Turns SIGINT and SIGTERM into a graceful shutdown with a deadline."""
+"""Turns SIGINT, SIGTERM and SIGHUP into a graceful shutdown with a deadline."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ import os
 import signal
 import sys
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from types import FrameType
 from typing import NoReturn
 
 from ...support.background import call_on
-from ...support.signals import Handler, killing_handler
+from ...support.signals import Handler, hangup_would_kill, killing_handler
 
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
@@ -49,19 +49,29 @@ class Shutdown:
 
         def handle(signum: int, frame: FrameType | None) -> None:
             # A child process forked by a job handler holds no jobs, so the signal can simply kill it.
-            is_forked_child = os.getpid() != self._pid
-            if is_forked_child or self._escalate:
-                restore_default_signals()
-            if is_forked_child:
+            if os.getpid() != self._pid:
+                signal.signal(signum, killing_handler())
                 os.kill(os.getpid(), signum)
                 return
+            if self._escalate and signum in STOP_SIGNALS:
+                restore_default_signals()
             if start_deadline:
                 self.start_deadline()
             call_on(loop, stop)
 
         # Avoid loop.add_signal_handler, because the shutdown timer must start even while a job handler is blocking the
         # event loop.
+        self._handle: Handler = handle
         _set_handlers(handle)
+
+    def stop_on_hangup(self) -> None:
+        """Make SIGHUP do what `on_signal` last arranged, if it would kill the process.
+
+        It neither forces a stop nor lets the next signal do so. A closing terminal can send it twice, and systemd can
+        send it together with SIGTERM.
+        """
+        if hangup_would_kill():
+            _set_handlers(self._handle, [signal.SIGHUP])
 
     def start_deadline(self) -> None:
         """Start the shutdown timer, unless it is already running."""
@@ -81,7 +91,8 @@ class Shutdown:
 @contextlib.contextmanager
 def keeping_process() -> Iterator[None]:
     """For a program that goes on after its worker: cancel the deadline, and restore its signal handlers."""
-    handlers = {signum: signal.getsignal(signum) or signal.SIG_DFL for signum in STOP_SIGNALS}
+    signals = (*STOP_SIGNALS, signal.SIGHUP) if hangup_would_kill() else STOP_SIGNALS
+    handlers = {signum: signal.getsignal(signum) or signal.SIG_DFL for signum in signals}
     try:
         yield
     finally:
@@ -107,7 +118,7 @@ def restore_default_signals() -> None:
     _set_handlers(killing_handler())
 
 
-def _set_handlers(handler: Handler) -> None:
+def _set_handlers(handler: Handler, signals: Iterable[int] = STOP_SIGNALS) -> None:
     with contextlib.suppress(ValueError):  # only the main thread can handle signals
-        for signum in STOP_SIGNALS:
+        for signum in signals:
             signal.signal(signum, handler)

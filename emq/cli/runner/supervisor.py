@@ -19,6 +19,7 @@ from typing import Any
 from ...backoff import doubling
 from ...errors import EmqError
 from ...support.background import wait_at_most
+from ...support.signals import hangup_would_kill
 from ...support.subprocesses import describe_exit
 from .child import DUMP_SIGNAL, USAGE_ERROR_EXIT_CODE
 from .config import Config
@@ -100,6 +101,8 @@ class Supervisor:
         """
         for signum in STOP_SIGNALS:
             asyncio.get_running_loop().add_signal_handler(signum, self._on_signal)
+        if hangup_would_kill():
+            asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, self._stop)
         await asyncio.gather(*map(self._keep_running, range(self._size)))
         if self._startup_error is not None:
             raise self._startup_error
