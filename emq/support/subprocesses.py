@@ -8,6 +8,29 @@ import signal
 import sys
 import threading
 
+_FLAG_LETTERS = {
+    "optimize": "O",
+    "bytes_warning": "b",
+    "dont_write_bytecode": "B",
+    "no_user_site": "s",
+    "ignore_environment": "E",
+    "isolated": "I",
+    "safe_path": "P",
+}
+"""This omits ``-S``, because the child may need ``site`` for imports that its parent set up in another way."""
+
+
+def python_command() -> list[str]:
+    """Return the command that starts this interpreter with the same options, such as ``-O``, ``-W`` and ``-X``."""
+    command = [sys.executable]
+    for name, letter in _FLAG_LETTERS.items():
+        command += [f"-{letter}"] * getattr(sys.flags, name)
+    for option in sys.warnoptions:
+        command += ["-W", option]
+    for name, value in sys._xoptions.items():
+        command += ["-X", name if value is True else f"{name}={value}"]
+    return command
+
 
 def die_with_parent(lifeline: int) -> None:
     """Kill this process and its process group when the parent process dies.

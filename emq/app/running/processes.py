@@ -22,7 +22,7 @@ from typing import Any, TypeAlias
 
 from ...errors import MalformedArgument, ProcessDied
 from ...results import DONE, Again, Later, take_doubtful_ms
-from ...support.subprocesses import describe_exit
+from ...support.subprocesses import describe_exit, python_command
 from ...worker.job import HeldJob
 from ...worker.policy import JobPolicy
 from ..definition import BaseTask
@@ -147,7 +147,7 @@ class _Child:
             on_failure.enter_context(lifeline)
             fds = (child_channel.fileno(), child_lifeline.fileno())
             self._process = subprocess.Popen(
-                [sys.executable, "-c", _BOOTSTRAP, *map(str, fds), *sys.path],
+                [*python_command(), "-c", _BOOTSTRAP, *map(str, fds), *sys.path],
                 stdin=subprocess.DEVNULL,
                 pass_fds=fds,
                 start_new_session=True,

@@ -20,7 +20,7 @@ from ...backoff import doubling
 from ...errors import EmqError
 from ...support.background import wait_at_most
 from ...support.signals import hangup_would_kill
-from ...support.subprocesses import describe_exit
+from ...support.subprocesses import describe_exit, python_command
 from .child import DUMP_SIGNAL, USAGE_ERROR_EXIT_CODE
 from .config import Config
 from .group import Totals
@@ -216,7 +216,7 @@ class Supervisor:
                 _lifeline, child_lifeline = map(sockets.enter_context, socket.socketpair())
                 fds = (child_channel.fileno(), child_lifeline.fileno())
                 process = await asyncio.create_subprocess_exec(
-                    *(sys.executable, "-c", _BOOTSTRAP_CODE, *map(str, fds), *sys.path),
+                    *(*python_command(), "-c", _BOOTSTRAP_CODE, *map(str, fds), *sys.path),
                     stdin=asyncio.subprocess.DEVNULL,
                     env=os.environ | {SCRIPT_VARIABLE: json.dumps(script)} if script else None,
                     pass_fds=fds,
