@@ -63,6 +63,7 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
     check_batch_flag(config, handler)
     config = apply_workload(config, Workload.of(handler), has_url_variable)
     warn_of_shared_caches(config.url)
+    Workload.of(handler).log_setup()
     if config.shows_jobs and not (jobs_log := logging.getLogger("emq.jobs")).level:
         jobs_log.setLevel(logging.DEBUG)
     shutdown = Shutdown(
