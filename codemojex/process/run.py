@@ -28,6 +28,7 @@ from codemojex.store import revision
 from codemojex.store.clock import SharedClock
 from codemojex.store.heartbeats import Role
 from emq import scripts
+from emq.support.signals import hangup_would_kill
 
 log = structlog.get_logger(__name__)
 
@@ -69,7 +70,7 @@ async def run(
     create: bool = False,
     started: Callable[[App, Supervisor], None] | None = None,
 ) -> None:
-    """Run the parts of ``roles`` until SIGTERM or SIGINT.
+    """Run the parts of ``roles`` until SIGTERM, SIGINT or SIGHUP.
 
     Args:
         overrides: used by local play and tests.
@@ -225,15 +226,18 @@ async def _wait_unless_stopped(
 
 def _stop_on_signals(stopping: asyncio.Event) -> None:
     loop = asyncio.get_running_loop()
-    for name in (signal.SIGTERM, signal.SIGINT):
-        # The handler removes itself, so a second signal ends the process immediately.
-        def handle(name: signal.Signals = name) -> None:
-            loop.remove_signal_handler(name)
-            _start_exit_timer()
-            stopping.set()
+    once = (signal.SIGTERM, signal.SIGINT)
 
+    def handle(name: signal.Signals) -> None:
+        # A second signal ends the process immediately, unless it is SIGHUP, which a closing terminal can send twice.
+        if name in once:
+            loop.remove_signal_handler(name)
+        _start_exit_timer()
+        stopping.set()
+
+    for name in (*once, signal.SIGHUP) if hangup_would_kill() else once:
         with contextlib.suppress(NotImplementedError, RuntimeError):
-            loop.add_signal_handler(name, handle)
+            loop.add_signal_handler(name, handle, name)
 
 
 def _start_exit_timer() -> None:
