@@ -10,7 +10,6 @@ import sys
 import pytest
 
 import emq
-from emq.support.subprocesses import python_command
 
 pytestmark = pytest.mark.slow
 
@@ -47,7 +46,9 @@ def python(*words: str, **options) -> object:
 def test_python_command_repeats_this_interpreter_s_options(options, monkeypatch):
     monkeypatch.setenv("PYTHONWARNINGS", "once")
     show = f"import json, sys; print(json.dumps({OPTIONS}))"
-    start = f"import os; from {python_command.__module__} import *; os.execv((c := python_command())[0], [*c, '-c', {show!r}])"
+    start = (
+        f"import subprocess as s, emq.support.subprocesses as e; s.run([*e.python_command(), '-c', {show!r}])"
+    )
 
     assert python(*options.split(), "-c", start) == python(*options.split(), "-c", show)
 
