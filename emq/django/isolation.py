@@ -16,7 +16,7 @@ def is_testing() -> bool:
     """Return whether Django's test environment is set up, as it is under ``manage.py test`` and pytest-django.
 
     Raises:
-        ImproperlyConfigured: this version of Django keeps that state elsewhere.
+        ImproperlyConfigured: this version of Django keeps that state elsewhere, and tests may be running.
     """
     # Django has no public flag. `mail.outbox` is not one: a site that uses the in-memory email backend has it too, and
     # its tasks would be lost.
@@ -28,6 +28,9 @@ def is_testing() -> bool:
         teardown, "__wrapped__"
     )
     if state is None or not (is_replaced or "saved_data" in teardown.__code__.co_names):
+        # The test environment always creates `mail.outbox`, so without it no tests are running.
+        if not hasattr(sys.modules.get("django.core.mail"), "outbox"):
+            return False
         raise ImproperlyConfigured(
             f"emq cannot tell whether Django {django.__version__} is running tests, which must not use the configured "
             "queue server. Upgrade emq, or use an earlier version of Django."

@@ -24,6 +24,12 @@ class TaskResult(base.TaskResult):  # type: ignore[misc]
     progress: Any = None
     """The last value that the task passed to `report_progress`, or ``None``."""
 
+    @property
+    def return_value(self) -> Any:
+        """What the task returned. Like Django's, this raises ``ValueError`` unless the task has succeeded."""
+        _ = super().return_value
+        return self._return_value  # emq sets this, so it works even if Django renames its own attribute
+
     def refresh(self) -> None:
         """Reload the result, including its progress."""
         self._copy(self.task.get_backend().get_result(self.id))
@@ -51,7 +57,7 @@ class TaskResult(base.TaskResult):  # type: ignore[misc]
         __getattr__ = getattr_with(RESULT_ATTRIBUTES)
 
     def _copy(self, latest: TaskResult) -> None:
-        for name in (*base.TASK_REFRESH_ATTRS, "progress"):
+        for name in (*base.TASK_REFRESH_ATTRS, "progress", "_return_value"):
             object.__setattr__(self, name, getattr(latest, name))
 
 

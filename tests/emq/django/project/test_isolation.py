@@ -16,6 +16,8 @@ from django.test import TestCase
 from django.test.utils import setup_test_environment, teardown_test_environment
 
 import emq.django
+from emq.django import isolation
+from emq.django.framework import base
 
 
 def test_a_test_without_the_fixture_enqueues_and_reads_results():
@@ -51,6 +53,24 @@ def test_an_unknown_test_environment_is_an_error(monkeypatch):
         patch.delattr("django.test.utils._TestState")
         with pytest.raises(ImproperlyConfigured, match="cannot tell"):
             tasks.add.enqueue(1)
+
+
+def test_an_unknown_test_environment_is_no_error_outside_tests(monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.delattr("django.test.utils._TestState")
+        patch.delattr("django.core.mail.outbox")
+        assert not isolation.is_testing()
+
+
+def test_a_result_has_its_value_wherever_django_stores_its_own(monkeypatch):
+    result = tasks.add.enqueue(1, 2)
+    call_command("emq_worker", "--until-empty")
+    monkeypatch.setattr(base.TaskResult, "return_value", property(lambda result: None))
+    monkeypatch.setattr(base, "TASK_REFRESH_ATTRS", set(base.TASK_REFRESH_ATTRS) - {"_return_value"})
+
+    result.refresh()
+
+    assert result.return_value == 3
 
 
 class RunTasksTests(emq.django.RunTasksMixin, TestCase):
