@@ -12,10 +12,11 @@ except ImportError:  # Django 5.2
     from django_tasks.exceptions import TaskResultDoesNotExist, TaskResultMismatch
 
 
-@transaction.atomic
 def sign_up(request):
-    user = User.objects.create_user(request.POST["email"], request.POST["email"])
-    send_welcome.enqueue(user.pk)
+    email = request.POST["email"]
+    with transaction.atomic():
+        user = User.objects.create_user(email, email)
+        send_welcome.enqueue(user.pk)
     return HttpResponse(status=201)
 
 
