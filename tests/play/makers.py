@@ -5,7 +5,7 @@ from __future__ import annotations
 import itertools
 import random
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, date, datetime, timedelta
 from typing import Any
 
@@ -201,16 +201,20 @@ async def friends_room(store: Store, people: Sequence[Person] = (ADA, BO, CY), *
     return await open_table(store, people, room=await store.transact(create_room), **options)
 
 
-async def puzzle(store: Store, people: Sequence[Person] = (ADA, BO, CY), **options: Any) -> Table:
-    """Open the daily of `T0`, by default in pegs mode with eight guesses per player."""
+async def puzzle(
+    store: Store, people: Sequence[Person] = (ADA, BO, CY), now: datetime = T0, **options: Any
+) -> Table:
+    """Open the daily of ``now``, by default in pegs mode with eight guesses per player."""
     options = {"mode": Mode.PEGS, "limits": Limits(daily=8, per_second=0), **options}
-    day = daily.local_day(T0, "UTC")
+    day = daily.local_day(now, "UTC")
 
     def create_room(tx):
         tx.execute(schema.rooms.insert(), {"kind": "daily", "title": day, "day": day, "created_at": T0})
         return daily.room_of(tx, day)
 
-    return await open_table(store, people, room=await store.transact(create_room), **options)
+    return replace(
+        await open_table(store, people, room=await store.transact(create_room), **options), now=now
+    )
 
 
 def finish_days(tx: Connection, player_id: int, *days: str) -> None:

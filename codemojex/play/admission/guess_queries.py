@@ -13,7 +13,6 @@ from sqlalchemy import (
     Executable,
     Integer,
     bindparam,
-    exists,
     func,
     select,
     update,
@@ -21,6 +20,7 @@ from sqlalchemy import (
 
 from codemojex.game.admission import EarlierGuess, TokenBucket
 from codemojex.store.engine import TryAgain
+from codemojex.store.predicates import any_row
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnySelect, UtcDateTime, drafts, games, guesses, players
 from codemojex.store.statements import in_list, rows_from_json, upsert_rows
@@ -39,6 +39,8 @@ class StoredState(NamedTuple):
         ordinal: the position of the game's latest guess among the guesses of all its players, or 0.
         number: the player's last guess number in this game, or 0.
         draft_id: the id of the player's draft in this game, or None if they have no draft or it is empty.
+        is_correct, has_solved: whether the submission is the game's secret, and whether a stored guess of the player
+            is. The database compares them, so the secret is never loaded into this process.
     """
 
     original: tuple[str, int, int] | None
@@ -48,6 +50,8 @@ class StoredState(NamedTuple):
     ordinal: int
     number: int
     draft_id: int | None
+    is_correct: bool
+    has_solved: bool
 
 
 def stored_states(tx: Connection, submitted: Rows) -> list[StoredState]:
@@ -59,26 +63,20 @@ def stored_states(tx: Connection, submitted: Rows) -> list[StoredState]:
     found = tx.execute(_SELECT_EARLIER_GUESSES, {"ids": ids}).all() if ids else []
     originals = {row.id: (row.id, row.number, row.game_id) for row in found}
     tried = {row.id: EarlierGuess(row.number, row.points, row.exact, row.misplaced) for row in found}
-    states = []
-    for row in rows:
-        original = originals[row.first] if row.first else None
-        bucket = TokenBucket(row.pace_tokens, row.pace_at, row.pace_told)
-        states.append(
-            StoredState(original, tried.get(row.tried), bucket, row.daily, row.ordinal, row.number, row.draft)
+    return [
+        StoredState(
+            original=originals[row.first] if row.first else None,
+            earlier_guess=tried.get(row.tried),
+            bucket=TokenBucket(row.pace_tokens, row.pace_at, row.pace_told),
+            daily=row.daily,
+            ordinal=row.ordinal,
+            number=row.number,
+            draft_id=row.draft,
+            is_correct=row.is_correct,
+            has_solved=row.has_solved,
         )
-    return states
-
-
-def cracks(tx: Connection, submitted: Rows) -> tuple[set[tuple[int, str]], set[tuple[int, int]]]:
-    """Return the submissions that match their game's secret, and the submitters who have already solved their game.
-
-    The first set holds (game id, symbols) pairs, and the second holds (game id, player id) pairs.
-
-    The database compares the symbols with the secret, so the secret is never loaded into this process.
-    """
-    rows = tx.execute(_cracks_query(tx.dialect.name), {"submitted": submitted}).all()
-    correct = {(row.game_id, row.symbols) for row in rows if row.cracks}
-    return correct, {(row.game_id, row.player_id) for row in rows if row.solved}
+        for row in rows
+    ]
 
 
 def save_buckets(tx: Connection, buckets: Mapping[int, TokenBucket], now: datetime) -> None:
@@ -137,6 +135,13 @@ def _stored_state_query(dialect: str) -> AnySelect:
         drafts.c.player_id == submission.player_id,
         drafts.c.symbols != "",
     )
+    secret = (
+        select(games.c.secret)
+        .where(games.c.id == submission.game_id)
+        .correlate_except(games)
+        .scalar_subquery()
+    )
+    has_solved = any_row(guesses.c.number, this_game, this_player, guesses.c.symbols == secret)
     # Use subqueries instead of joins. PostgreSQL assumes that the JSON parameter holds 100 rows, however few it has,
     # and to join that many rows it would scan the whole `guesses` table.
     return (
@@ -146,6 +151,7 @@ def _stored_state_query(dialect: str) -> AnySelect:
         .add_columns(_max_or_zero(guesses.c.ordinal, this_game).label("ordinal"))
         .add_columns(_max_or_zero(guesses.c.number, this_game, this_player).label("number"))
         .add_columns(draft_query.scalar_subquery().label("draft"))
+        .add_columns((submission.symbols == secret).label("is_correct"), has_solved.label("has_solved"))
         .join_from(players, submission.place.table, players.c.id == submission.player_id)
         .order_by(submission.place)
         .with_for_update(of=players, key_share=True)
@@ -156,22 +162,6 @@ _SELECT_EARLIER_GUESSES = select(
     guesses.c.id, guesses.c.game_id, guesses.c.number, guesses.c.points, guesses.c.exact, guesses.c.misplaced
 ).where(in_list(guesses.c.id, "ids"))
 _CLEAR_DRAFTS = update(drafts).where(in_list(drafts.c.id, "ids")).values(symbols="")
-
-
-@cache
-def _cracks_query(dialect: str) -> AnySelect:
-    row = rows_from_json(dialect, "submitted", **{name: guesses.c[name].type for name in _LOOKUP_COLUMNS})
-    submission = select(*row.values()).offset(0).subquery("submitted").c
-    has_solved = exists().where(
-        guesses.c.game_id == submission.game_id,
-        guesses.c.player_id == submission.player_id,
-        guesses.c.symbols == games.c.secret,
-    )
-    return (
-        select(submission.game_id, submission.player_id, submission.symbols)
-        .add_columns((submission.symbols == games.c.secret).label("cracks"), has_solved.label("solved"))
-        .join(games, games.c.id == submission.game_id)
-    )
 
 
 def _max_or_zero(column: ColumnElement[int], *conditions: ColumnElement[bool]) -> ColumnElement[int]:

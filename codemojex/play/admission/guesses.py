@@ -36,7 +36,7 @@ from codemojex.play.outbox.outbox import Mint
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView, Limits
 from codemojex.store.locks import lock_games
-from codemojex.store.pipelining import run_pipelined
+from codemojex.store.pipelining import run_both, run_pipelined
 
 __all__ = ["GuessJob", "Guesses", "Limits", "Receipt", "Source", "Submission", "guess_job"]
 
@@ -92,15 +92,15 @@ class Guesses:
         Raises:
             TryAgain: another transaction admitted one of the messages first.
         """
-        state = _BatchState(
-            lock_games(self.tx, {each.game_id for each in submissions}, self.now),
-            RateLimit(self.limits.per_second, self.limits.burst),
-        )
         rows = [_submission_row(place, each) for place, each in enumerate(submissions)]
-        stored_states = guess_queries.stored_states(self.tx, rows)
-        daily_ids = {id for id, game in state.games.items() if game.day is not None}
-        if daily_rows := [row for row in rows if row["game_id"] in daily_ids]:
-            state.cracks, state.solvers = guess_queries.cracks(self.tx, daily_rows)
+        # Every bot needs the daily's row, so the read shares a round trip with the lock instead of prolonging it. The
+        # server runs the statements in order, so the read still sees the guesses of the lock's previous holder.
+        games, stored_states = run_both(
+            self.tx,
+            partial(lock_games, self.tx, {each.game_id for each in submissions}, self.now),
+            partial(guess_queries.stored_states, self.tx, rows),
+        )
+        state = _BatchState(games, RateLimit(self.limits.per_second, self.limits.burst))
         results: list[Receipt | GuessRefused] = []
         admitted_rows: list[dict[str, object]] = []
         for each, row, stored in zip(submissions, rows, stored_states, strict=True):
@@ -217,8 +217,7 @@ class _BatchState:
             guesses.
         numbers: the last guess number, by game and player.
         earlier_guesses: earlier guesses, by game, player and symbols.
-        solvers: the (game id, player id) pairs of players who have cracked a daily.
-        cracks: the (game id, symbols) pairs of the submissions that crack a daily.
+        solvers: the (game id, player id) pairs of the players whose guess in this batch is correct.
         buckets: the rate limit state, by player.
         draft_ids: the drafts that must be emptied, because a guess of their player was admitted.
     """
@@ -229,7 +228,6 @@ class _BatchState:
     numbers: dict[tuple[int, int], int] = field(default_factory=dict)
     earlier_guesses: dict[tuple[int, int, str], EarlierGuess] = field(default_factory=dict)
     solvers: set[tuple[int, int]] = field(default_factory=set)
-    cracks: set[tuple[int, str]] = field(default_factory=set)
     buckets: dict[int, TokenBucket] = field(default_factory=dict)
     draft_ids: set[int] = field(default_factory=set)
 
@@ -240,7 +238,8 @@ class _BatchState:
         bucket = self.buckets.get(submission.player_id, stored.bucket)
         number = self.numbers.get(key, stored.number)
         game = self.games[submission.game_id]
-        return AdmissionFacts(game, number, earlier_guess, key in self.solvers, bucket, self.rate)
+        has_solved = stored.has_solved or key in self.solvers
+        return AdmissionFacts(game, number, earlier_guess, has_solved, bucket, self.rate)
 
     def add(self, submission: Submission, stored: StoredState) -> tuple[int, int]:
         """Count an admitted guess, and return its ordinal and number."""
@@ -249,7 +248,7 @@ class _BatchState:
         self.ordinals[submission.game_id] = ordinal
         number = self.numbers[key] = self.numbers.get(key, stored.number) + 1
         self.earlier_guesses[*key, submission.symbols] = EarlierGuess(number)
-        if (submission.game_id, submission.symbols) in self.cracks:
+        if stored.is_correct:
             self.solvers.add(key)
         if stored.draft_id is not None:
             self.draft_ids.add(stored.draft_id)

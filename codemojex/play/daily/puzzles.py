@@ -5,9 +5,10 @@ The daily continues for the others, so this happens when that guess is scored, n
 
 from __future__ import annotations
 
+import math
 from collections import Counter
-from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, replace
 from datetime import date, datetime
 from functools import cache
 from itertools import groupby
@@ -27,6 +28,9 @@ from codemojex.store.locks import lock_players_for_scoring
 from codemojex.store.predicates import unindexed
 from codemojex.store.schema import AnyRow, days, games, guesses, hints, reminders, rooms, tallies
 from codemojex.store.statements import pair_in_list_by_index, rows_from_json, upsert_rows
+
+FinishCounts = Counter[tuple[date, int]]
+"""The number of players by day and by the guesses that they needed, which is 0 if they did not crack the code."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,14 +122,18 @@ def finish_puzzles(
     standings_by_game: Mapping[int, Standings],
     now: datetime,
     tz: str,
-) -> list[NewNotice]:
-    """Record the players who finish a daily with ``results``, and return their ``daily_done`` notices.
+) -> tuple[list[NewNotice], FinishCounts]:
+    """Record the players who finish a daily with ``results``, in a constant number of statements.
 
-    The number of statements is constant.
+    A rank counts the committed tallies and this batch. Two players who finish at the same moment on different workers
+    may therefore both be told the same rank.
 
     Args:
         results: daily guesses scored in this transaction. Their players must be locked with `lock_players_for_scoring`.
         standings_by_game: the result of `lock_standings`.
+
+    Returns:
+        Their ``daily_done`` notices, and the counts that the caller must pass to `add_to_tallies`.
     """
     last_results: dict[tuple[int, int], Result] = {}
     finishes: dict[tuple[int, int], Finish] = {}
@@ -137,9 +145,9 @@ def finish_puzzles(
             day = date.fromisoformat(str(result.day))
             last_results[key], finishes[key] = result, Finish(result.player_id, guess_count, now, Run(day, 1))
     if not last_results:
-        return []
+        return [], Counter()
     new_finishes, all_finishes = streaks.record(tx, finishes.values())
-    _add_to_tallies(tx, new_finishes)
+    counts = Counter((finish.day, finish.guesses) for finish in new_finishes)
     for day in sorted({finish.day for finish in new_finishes}):
         reports.mark_finished(
             tx, [each.player_id for each in new_finishes if each.day == day], day.isoformat()
@@ -151,8 +159,22 @@ def finish_puzzles(
     notices = []
     for key, result in last_results.items():
         calendar = streaks.build_calendar(finishes_by_player[result.player_id], local_date(now, tz))
-        notices.append(_done_notice(result, finished_dailies[key].notice_data(calendar, now, tz)))
-    return notices
+        finished_daily = _rank_with_batch(finished_dailies[key], finishes[key], counts)
+        notices.append(_done_notice(result, finished_daily.notice_data(calendar, now, tz)))
+    return notices, counts
+
+
+def _rank_with_batch(finished_daily: FinishedDaily, finish: Finish, counts: FinishCounts) -> FinishedDaily:
+    """Add the finishers who are not in the tallies yet to a player's rank."""
+    same_day = {guesses: players for (day, guesses), players in counts.items() if day == finish.day}
+    ahead = sum(
+        players for guesses, players in same_day.items() if 0 < guesses < (finish.guesses or math.inf)
+    )
+    return replace(
+        finished_daily,
+        players=finished_daily.players + sum(same_day.values()),
+        ahead=finished_daily.ahead + ahead,
+    )
 
 
 def _done_notice(last_result: Result, data: payloads.DailyDone) -> NewNotice:
@@ -172,13 +194,12 @@ def _has_finished(standing: PlayerStanding, limit: int) -> bool:
     return standing.scored == standing.guesses and (standing.cracked or standing.guesses >= limit)
 
 
-def _add_to_tallies(tx: Connection, new_finishes: Iterable[Finish]) -> None:
-    """Count these finishes in the per-day tallies. Rows are sorted, so that concurrent transactions cannot deadlock."""
-    counts = Counter((finish.day.isoformat(), finish.guesses) for finish in new_finishes)
-    if counts:
-        rows = [
-            {"day": day, "guesses": n, "players": players} for (day, n), players in sorted(counts.items())
-        ]
+def add_to_tallies(tx: Connection, counts: FinishCounts) -> None:
+    """Add finishers to the per-day tallies. Rows are sorted, so that concurrent transactions cannot deadlock."""
+    if rows := [
+        {"day": day.isoformat(), "guesses": guess_count, "players": players}
+        for (day, guess_count), players in sorted(counts.items())
+    ]:
         tx.execute(_upsert_tallies(tx.dialect.name), {"tallies": rows})
 
 

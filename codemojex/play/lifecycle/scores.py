@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from functools import cache
+from functools import cache, partial
 from typing import Any
 
 from sqlalchemy import ColumnElement, Connection, Integer, bindparam, case, func, select, update
@@ -30,6 +30,7 @@ from codemojex.play.results.standings import Standings, standings
 from codemojex.play.rooms.games import GameState
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
+from codemojex.store.pipelining import run_both
 from codemojex.store.predicates import is_crack
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, JobId, UtcDateTime, games, guesses, players, rooms
@@ -269,20 +270,29 @@ def _write_notices(
     if not dailies:
         return outbox.write_many(tx, mint, now, result_notices(results, standings_by_game))
     standings_by_game = standings_by_game | puzzles.lock_standings(tx, dailies)
-    done_notices = puzzles.finish_puzzles(tx, dailies, standings_by_game, now, tz)
+    done_notices, finish_counts = puzzles.finish_puzzles(tx, dailies, standings_by_game, now, tz)
     refs = outbox.write_many(tx, mint, now, result_notices(results, standings_by_game) + done_notices)
     finishers = {
         (draft.player_id, draft.game_id) for draft in done_notices if draft.player_id and draft.game_id
     }
+    if not finishers:
+        return refs
     points.add_unsettled(tx, _daily_points(dailies, standings_by_game, finishers))
     # Sending the last result removes the daily card's buttons. Mini App results are not sent, so refresh those cards.
     app_players = {(result.player_id, result.game_id) for result in dailies if result.in_app}
     refs += cards.refresh_composers(tx, mint, now, finishers & app_players)
     today = local_day(now, tz)
     todays = [each for each in dailies if each.day == today and (each.player_id, each.game_id) in finishers]
-    if todays:
-        posts.create_for_members(tx, todays[0].game_id, {each.player_id for each in todays})
-    return refs + posts.refresh(tx, mint, now, finishers)
+
+    def update_posts() -> list[NoticeRef]:
+        if todays:
+            posts.create_for_members(tx, todays[0].game_id, {each.player_id for each in todays})
+        return posts.refresh(tx, mint, now, finishers)
+
+    # Every worker needs the day's tallies, so they are locked as late as possible. They must still be locked before the
+    # groups' posts, because earlier releases take the locks in that order.
+    _, post_refs = run_both(tx, partial(puzzles.add_to_tallies, tx, finish_counts), update_posts)
+    return refs + post_refs
 
 
 def _daily_points(

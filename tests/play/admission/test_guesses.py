@@ -280,13 +280,13 @@ async def test_guess_that_races_settlement_is_scored_or_refused(store):
         assert all(guess.admitted_at <= row.closed_at for guess in found)
 
 
-async def test_submit_takes_four_statements_and_five_in_the_daily(store, statements):
-    """The game lock, the stored state, the rate limit and the insert. The daily also checks for an earlier crack."""
-    for n, (make, cost) in enumerate([(open_table, 4), (group, 4), (friends_room, 4), (puzzle, 5)], 1):
+async def test_submit_takes_four_statements(store, statements):
+    """The game lock, the stored state, the rate limit and the insert."""
+    for n, make in enumerate([open_table, group, friends_room, puzzle], 1):
         table = await make(store, [ADA], limits=Limits())
         with statements(store) as sent:
             await table.guess(NEAR, ADA, message_id=n, seconds=9 * n)
-        assert len(sent) == cost
+        assert len(sent) == 4
         await table.settle(EndReason.CLOCK)
 
 

@@ -181,6 +181,29 @@ async def test_result_counts_the_finishers_and_the_players_who_did_better(store)
     assert (again.players, again.ahead) == (11, 1)
 
 
+async def test_ranks_count_the_other_finishers_of_the_same_batch(store):
+    di, ed, flo = (Person(8_500_000_000 + n, "Di") for n in range(3))
+    table = await puzzle(store, [ADA, BO, CY, di, ed, flo], limits=TWO_GUESSES)
+    await table.score(*await table.admit((SECRET, flo)))
+    tries = {ADA: [SECRET], BO: [NEAR, SECRET], CY: [NEAR, SECRET], di: [NEAR, FAR], ed: [NEAR, FAR]}
+
+    await table.score(*await table.admit(*[(guess, each) for each in tries for guess in tries[each]]))
+
+    results = {id: (data["players"], data["ahead"]) for id, data in await _notices(table, "daily_done")}
+    assert [results[each.id] for each in tries] == [(6, 0), (6, 2), (6, 2), (6, 4), (6, 4)]
+
+
+async def test_ranks_ignore_the_finishers_of_another_day_in_the_same_batch(store):
+    today = await puzzle(store, [ADA], limits=TWO_GUESSES)
+    tomorrow = await puzzle(store, [BO], limits=TWO_GUESSES, now=T0 + timedelta(days=1))
+
+    await today.score(*await today.admit((SECRET, ADA)), *await tomorrow.admit((NEAR, BO), (SECRET, BO)))
+
+    assert [(data["players"], data["ahead"]) for _, data in await _notices(today, "daily_done")] == [
+        (1, 0)
+    ] * 2
+
+
 async def test_concurrent_scoring_always_detects_that_a_player_has_finished(crowd):
     """Each worker sees only committed scores, so the last of them must see all the others."""
     table = await puzzle(crowd, limits=Limits(daily=4, per_second=0))
