@@ -26,6 +26,7 @@ from ...results import DONE
 from ...support.background import run_now
 from ...support.escaping import SafeFormatter
 from ...support.output import LOG_LAYOUT_WITH_PID, escape_unencodable, print_promptly
+from ...support.signals import hangup_would_kill
 from ...support.subprocesses import die_with_parent
 from ...worker.integrations.django_connections import call_with_fresh_connections, with_fresh_connections
 from ...worker.integrations.django_state import call_with_own_state
@@ -41,8 +42,10 @@ def main() -> None:
     channel = socket.socket(fileno=int(sys.argv[1]))
     channel.set_inheritable(False)
     die_with_parent(int(sys.argv[2]))
-    # systemd sends SIGTERM to every process of a service, but the worker decides when a running job ends.
-    signal.signal(signal.SIGTERM, lambda *_: None)
+    # systemd signals every process of a service, but the worker decides when a running job ends.
+    signal.signal(signal.SIGTERM, _ignore)
+    if hangup_would_kill():
+        signal.signal(signal.SIGHUP, _ignore)
     os.register_at_fork(after_in_child=lambda: _reset_after_fork(channel))
     print_promptly()
     escape_unencodable()
@@ -86,13 +89,19 @@ def _start_logging(level: int) -> None:
     logging.root.setLevel(level)
 
 
+def _ignore(*_: object) -> None:
+    """Ignore a signal. Unlike ``SIG_IGN``, this is not inherited by the programs that a task starts."""
+
+
 def _reset_after_fork(channel: socket.socket) -> None:
-    """Close the channel and restore SIGTERM handling in a process that a task has forked.
+    """Close the channel and restore the default signal handling in a process that a task has forked.
 
     If the fork kept the channel open, the worker would not notice when the task's own process crashed.
     """
     channel.close()
     signal.signal(signal.SIGTERM, signal.SIG_DFL)
+    if signal.getsignal(signal.SIGHUP) is _ignore:
+        signal.signal(signal.SIGHUP, signal.SIG_DFL)
 
 
 @cache

@@ -91,6 +91,16 @@ async def test_a_hangup_lets_a_job_finish_and_never_counts_as_a_second_signal(
 
 
 @pytest.mark.thorough
+async def test_a_task_s_own_process_leaves_a_hangup_to_its_worker(work, jobs):
+    running, pid = await charging(work, jobs, IN_PROCESS="1")
+
+    os.kill(pid, signal.SIGHUP)
+    running.process.send_signal(signal.SIGHUP)
+
+    await assert_finishes(work, running)
+
+
+@pytest.mark.thorough
 @pytest.mark.parametrize("where", ["import", "lifespan"])
 async def test_an_application_keeps_its_own_handler(work, jobs, where):
     running, _ = await charging(work, jobs, HANDLER=where)
