@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import ast
+import asyncio
 import os
+import socket
 import ssl
+import sys
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
@@ -17,13 +20,14 @@ import codemojex
 from codemojex.cli.doctor.machine import check_files, open_file_findings
 from codemojex.config.settings import Settings, read_settings
 from codemojex.monitoring.checks.files import backup_finding, disk_findings
-from codemojex.monitoring.checks.https import Certificate
+from codemojex.monitoring.checks.https import Certificate, fetch_certificate
 from codemojex.monitoring.checks.public import PublicChecks
 from codemojex.monitoring.findings import Finding, Level
 from codemojex.net.open_files import FileShares
 from codemojex.net.webhook_challenge import CHALLENGE_HEADER, PROOF_HEADER, SECRET_HEADER, prove
 from codemojex.upkeep.backups.catalog import Failure
 from codemojex.upkeep.backups.status import BackupStatus
+from tests.emq.core.test_addresses import HEALTHY, SILENT, silent
 from tests.support.requirements import require_program
 from tests.support.topologies import make_certificate
 
@@ -112,6 +116,27 @@ async def test_certificate_is_verified_against_ssl_cert_file(tmp_path, monkeypat
     assert untrusted["certificate"].level is Level.NOTE
     assert trusted["webhook"].level is trusted["certificate"].level is Level.OK
     assert timedelta(hours=23) < checks.certificate.expires_at - datetime.now(UTC) <= timedelta(days=1)
+
+
+@pytest.mark.thorough
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux ignores clients beyond a backlog")
+async def test_certificate_is_read_although_the_hosts_first_address_is_silent(tmp_path, monkeypatch):
+    require_program("openssl")
+    certificate, key = make_certificate(tmp_path, "DNS:localhost")
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(certificate, key)
+    monkeypatch.setenv("SSL_CERT_FILE", str(certificate))
+    look_up = socket.getaddrinfo
+
+    def resolve(host, *args, **hints):
+        ips = [SILENT, HEALTHY] if host == "localhost" else [host]
+        return [found for ip in ips for found in look_up(ip, *args, **hints)]
+
+    async with await asyncio.start_server(lambda _, writer: writer.close(), HEALTHY, ssl=context) as server:
+        port = server.sockets[0].getsockname()[1]
+        monkeypatch.setattr(socket, "getaddrinfo", resolve)
+        with silent(SILENT, port):
+            assert await fetch_certificate("localhost", port) is not None
 
 
 @pytest.mark.parametrize(

@@ -219,13 +219,13 @@ class SentinelGroup:
             return b""
 
 
-def make_certificate(folder: Path) -> tuple[Path, Path]:
-    """Create a self-signed certificate for 127.0.0.1 and return the paths (certificate, key)."""
+def make_certificate(folder: Path, host: str = "IP:127.0.0.1") -> tuple[Path, Path]:
+    """Create a self-signed certificate for ``host`` and return the paths (certificate, key)."""
     certificate, key = folder / "cert.pem", folder / "key.pem"
     subprocess.run(
         [
             "openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1", "-subj", "/CN=emq test",
-            "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", str(key), "-out", str(certificate),
+            "-addext", f"subjectAltName={host}", "-keyout", str(key), "-out", str(certificate),
         ],
         check=True, capture_output=True,
     )  # fmt: skip

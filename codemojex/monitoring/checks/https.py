@@ -13,6 +13,7 @@ import aiohttp
 
 from codemojex.monitoring.findings import EarlyWarning, Finding, Level
 from codemojex.net import tls
+from emq.connection.addresses import connect_to_any
 from emq.monitoring.display import format_age
 
 TIMEOUT_S = 5.0
@@ -102,7 +103,8 @@ async def fetch_certificate(host: str, port: int) -> Certificate | None:
     """Return a host's certificate, or None if it is unreachable or invalid. The request checks explain those cases."""
     try:
         async with asyncio.timeout(TIMEOUT_S):
-            _, writer = await asyncio.open_connection(host, port, ssl=tls.client_context())
+            context, sock = tls.client_context(), await connect_to_any(host, port, TIMEOUT_S)
+            _, writer = await asyncio.open_connection(sock=sock, ssl=context, server_hostname=host)
     except REQUEST_ERRORS:
         return None
     fields = writer.get_extra_info("peercert")
