@@ -28,6 +28,7 @@ def run_pipelined(tx: Connection, calls: Sequence[Callable[[], T]]) -> list[T]:
 
     The calls take turns between statements, and row locks do not keep them apart, because they share a transaction.
     A call must therefore not write anything that another call reads. It must not use a savepoint either.
+    Only the first statement of a call has a fixed place: the server runs it before any statement of a later call.
 
     If a call raises, the others are stopped at their next statement, and the first error propagates. The caller must
     then roll back, because every call may have done part of its work.

@@ -14,7 +14,7 @@ from codemojex.play.people import players
 from codemojex.play.people.players import Person
 from codemojex.store import postgres, schema
 from codemojex.store.engine import StoreDown, is_disconnect, open_store
-from codemojex.store.pipelining import run_pipelined
+from codemojex.store.pipelining import run_both, run_pipelined
 from codemojex.store.threads import compute_in_thread
 from tests.play.makers import T0
 from tests.support.statements import round_trips, rows
@@ -61,6 +61,13 @@ async def test_an_inner_pipeline_shares_the_round_trips_of_the_outer_one(postgre
     with round_trips(postgres_store) as sizes:
         await postgres_store.transact(lambda tx: register_all(tx, 2, partial(register_all, tx, 4)))
     assert sizes == [1, 6, 3]
+
+
+async def test_a_call_sees_what_the_first_statements_of_earlier_calls_wrote(store):
+    def register_and_count(tx):
+        return run_both(tx, partial(register_all, tx, 4), sql(tx, "SELECT count(*) FROM players"))[1].scalar()
+
+    assert await store.transact(register_and_count) == 4
 
 
 @on_postgres

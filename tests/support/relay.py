@@ -33,6 +33,15 @@ def distant(url: str, round_trip_ms: float) -> Iterator[str]:
         yield target._replace(netloc=f"127.0.0.1:{port}").geturl()
 
 
+@contextlib.contextmanager
+def distant_database(url: str, round_trip_ms: float) -> Iterator[str]:
+    """Like `distant`, but keep the user and password of a database's URL."""
+    with distant(url, round_trip_ms) as relay_url:
+        target = urlsplit(url)
+        user, at, _ = target.netloc.rpartition("@")
+        yield target._replace(netloc=f"{user}{at}{urlsplit(relay_url).netloc}").geturl()
+
+
 class _Side(asyncio.Protocol):
     """One of the two connections of a link. What it receives is written to the other after the delay."""
 

@@ -9,6 +9,7 @@ from unittest.mock import patch
 
 from sqlalchemy import Table as SqlTable
 from sqlalchemy import event, select
+from sqlalchemy.engine.interfaces import ExecuteStyle
 
 from codemojex.store.engine import Store
 from codemojex.store.postgres_connection import DeadlineConnection
@@ -37,9 +38,10 @@ def round_trips(store: Store) -> Iterator[list[int]]:
     send_together, sizes = DeadlineConnection.send_together, []
 
     def record_single(
-        connection: Any, _cursor: object, _sql: str, _values: Any, _context: object, many: bool
+        connection: Any, _cursor: object, _sql: str, _values: Any, context: Any, _many: bool
     ) -> None:
-        if many or not connection.connection.driver_connection.defers_statements:
+        is_executemany = context.execute_style is ExecuteStyle.EXECUTEMANY  # a pipeline cannot include these
+        if is_executemany or not connection.connection.driver_connection.defers_statements:
             sizes.append(1)
 
     async def record_pipeline(connection: DeadlineConnection, statements: Any) -> None:

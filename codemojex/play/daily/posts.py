@@ -22,7 +22,7 @@ from codemojex.game.secret import RandomSource
 from codemojex.play.daily import contestants, contests, daily
 from codemojex.play.daily.contests import IS_POST_IN_ROOM, POST_ID
 from codemojex.play.outbox import cards, once
-from codemojex.play.outbox.cards import Card
+from codemojex.play.outbox.cards import Card, NewPost
 from codemojex.play.outbox.outbox import Mint, NoticeRef, dump_data
 from codemojex.play.outbox.payloads import CardUpdate
 from codemojex.play.outbox.priority import Priority
@@ -131,14 +131,16 @@ def publish_scheduled(
     return publish(tx, room, opener, now, mint, rng, tz, notifies=is_first)
 
 
-def create_for_members(tx: Connection, game_id: int, player_ids: Collection[int]) -> None:
-    """Create today's post in the groups of these members, who have just finished the daily. `refresh` sends it.
+def missing_for_members(tx: Connection, game_id: int, player_ids: Collection[int]) -> list[NewPost]:
+    """Return the posts of today's daily that the groups of these members lack. The members have just finished it.
 
-    A group gets none if its admins have set `daily`.
+    A group gets none if its admins have set `daily`. Create them with `cards.create_posts`, and `refresh` sends them.
     """
-    for room in tx.execute(_SELECT_ROOMS_WITHOUT_POST, {"game": game_id, "players": player_ids}).all():
-        if not preferences.is_set(room, "daily", room.thread_id):
-            cards.get_or_create_post(tx, game_id, room.chat_id, room.thread_id)
+    return [
+        NewPost(game_id, room.chat_id, room.thread_id)
+        for room in tx.execute(_SELECT_ROOMS_WITHOUT_POST, {"game": game_id, "players": player_ids})
+        if not preferences.is_set(room, "daily", room.thread_id)
+    ]
 
 
 def find(tx: Connection, chat_id: int, message_id: int) -> PostRef | None:

@@ -30,7 +30,7 @@ from codemojex.play.results.standings import Standings, standings
 from codemojex.play.rooms.games import GameState
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
-from codemojex.store.pipelining import run_both
+from codemojex.store.pipelining import run_both, run_pipelined
 from codemojex.store.predicates import is_crack
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, JobId, UtcDateTime, games, guesses, players, rooms
@@ -283,15 +283,14 @@ def _write_notices(
     refs += cards.refresh_composers(tx, mint, now, finishers & app_players)
     today = local_day(now, tz)
     todays = [each for each in dailies if each.day == today and (each.player_id, each.game_id) in finishers]
-
-    def update_posts() -> list[NoticeRef]:
-        if todays:
-            posts.create_for_members(tx, todays[0].game_id, {each.player_id for each in todays})
-        return posts.refresh(tx, mint, now, finishers)
-
-    # Every worker needs the day's tallies, so they are locked as late as possible. They must still be locked before the
-    # groups' posts, because earlier releases take the locks in that order.
-    _, post_refs = run_both(tx, partial(puzzles.add_to_tallies, tx, finish_counts), update_posts)
+    player_ids = {each.player_id for each in todays}
+    new_posts = posts.missing_for_members(tx, todays[0].game_id, player_ids) if todays else []
+    # Every worker needs the day's tallies, so they are locked as late as possible, in one round trip with the next two
+    # statements. They must still be locked before the groups' posts, because earlier releases lock them in that order.
+    writes = [partial(puzzles.add_to_tallies, tx, finish_counts), partial(cards.create_posts, tx, new_posts)]
+    _, post_refs = run_both(
+        tx, partial(run_pipelined, tx, writes), partial(posts.refresh, tx, mint, now, finishers)
+    )
     return refs + post_refs
 
 

@@ -81,6 +81,14 @@ class Card(NamedTuple):
     shown_at: datetime | None
 
 
+class NewPost(NamedTuple):
+    """A daily puzzle's post that a group, or a topic of it, does not have yet."""
+
+    game_id: int
+    chat_id: int
+    thread_id: int
+
+
 def asks_to_repost(notice: Notice) -> bool:
     """Return whether a notice requests that its card be sent as a new message."""
     return notice.kind == kinds.CARD.name and notice.data.items() >= REPOST.items()
@@ -104,6 +112,16 @@ def get_or_create_board(tx: Connection, game_id: int, chat_id: int, thread_id: i
 def get_or_create_post(tx: Connection, game_id: int, chat_id: int, thread_id: int = 0) -> Card:
     """Return a daily puzzle's post in a group, creating the card if necessary. Nothing is sent."""
     return _get_or_create(tx, CardKind.POST, chat_id, thread_id, game_id, None)
+
+
+def create_posts(tx: Connection, posts: Sequence[NewPost]) -> None:
+    """Create the cards of these posts in the order given, in at most one statement. Nothing is sent.
+
+    A card that another transaction has just created is not locked, because the notifier that is sending it locks its
+    notice first, and the caller goes on to lock that notice.
+    """
+    if posts:
+        tx.execute(_insert_posts(tx.dialect.name), {"posts": [post._asdict() for post in posts]})
 
 
 def send_composer(
@@ -415,6 +433,12 @@ def _upsert_composers(dialect: str) -> Any:
     }
     insert = upsert_rows(dialect, cards, row)
     return _keep_existing_card(insert).returning(cards.c.id, cards.c.game_id, cards.c.player_id)
+
+
+@cache
+def _insert_posts(dialect: str) -> Any:
+    row = rows_from_json(dialect, "posts", **{name: cards.c[name].type for name in NewPost._fields})
+    return upsert_rows(dialect, cards, row | {"kind": literal(CardKind.POST.value)}).on_conflict_do_nothing()
 
 
 def _keep_existing_card(insert: Any) -> Any:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 from collections import Counter
 from collections.abc import AsyncIterator
 
@@ -39,7 +40,7 @@ class Balancer:
         headers = {name: request.headers[name] for name in _FORWARDED if name in request.headers}
         headers["Connection"] = "close"  # a bot may close an idle connection just as it is reused
         body = await request.read()
-        sender = headers.get("Authorization") or _sender_of(await request.json())
+        sender = headers.get("Authorization") or _sender_of(json.loads(body or "{}"))
         self._turns[sender] += 1
         port = list(self.ports.values())[self._turns[sender] % len(self.ports)]
         url = f"http://127.0.0.1:{port}{request.path_qs}"

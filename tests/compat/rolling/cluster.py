@@ -1,4 +1,4 @@
-"""Two bots, a worker and a notifier on one database, each of which can run either release."""
+"""Bots, workers and a notifier on one database, each of which can run either release."""
 
 from __future__ import annotations
 
@@ -37,6 +37,11 @@ class Setup:
     webhook: bool
     bots_send: bool = False
     rate_limits: bool = False
+    bots: int = len(BOTS)
+
+    @property
+    def bot_slots(self) -> list[str]:
+        return [f"bot {number}" for number in range(1, self.bots + 1)]
 
 
 class Cluster:
@@ -67,14 +72,14 @@ class Cluster:
 
     async def start(self, slot: str, release: Release) -> None:
         role = slot.split()[0]
-        words = (role, "--no-notifier") if slot in BOTS and not self.setup.bots_send else (role,)
+        words = (role, "--no-notifier") if role == "bot" and not self.setup.bots_send else (role,)
         listeners = {}
-        if slot in BOTS:
+        if role == "bot":
             listeners["MINIAPP_LISTEN"] = f"127.0.0.1:{self.miniapp.ports[slot]}"
             listeners["WEBHOOK_LISTEN"] = f"127.0.0.1:{self.webhook.ports[slot]}"
         process = self.running[slot] = self._start(release, words, **listeners)
         await process.until_logged(
-            "webhook.set" if slot in BOTS and self.setup.webhook else "process.running"
+            "webhook.set" if role == "bot" and self.setup.webhook else "process.running"
         )
 
     async def stop(self, slot: str) -> None:
@@ -121,7 +126,7 @@ async def open_cluster(setup: Setup, folder: Path, servers: Mapping[str, str]) -
         )
         for balancer in (cluster.webhook, cluster.miniapp):
             await stack.enter_async_context(balancer.listening())
-            for slot in BOTS:
+            for slot in setup.bot_slots:
                 balancer.ports[slot] = free_port()
                 stack.enter_context(held(balancer.ports[slot]))
         for release in (OLD, NEW):

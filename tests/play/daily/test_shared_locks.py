@@ -8,16 +8,21 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import contextmanager
+from datetime import timedelta
 from itertools import accumulate
 
+import psycopg
 import pytest
+from sqlalchemy import make_url
 
 from codemojex.play.actions.miniapp.guesses import AppGuess
 from codemojex.play.context import Actor
+from codemojex.play.outbox import cards
 from codemojex.play.people.players import Person
 from codemojex.store import schema
 from codemojex.store.engine import open_store
-from tests.support.intake import FRUIT, IntakeHarness
+from codemojex.testing.servers import conninfo
+from tests.support.intake import IntakeHarness
 from tests.support.statements import round_trips, rows, sent_by
 
 pytestmark = pytest.mark.matrix
@@ -45,8 +50,13 @@ def round_trips_after(store, locking_sql):
     held.append(sum(position <= last for last in accumulate(sizes)))
 
 
+async def join_own_groups(harness):
+    await harness.take(*(harness.message(id, "/daily", -id) for id in PLAYERS))
+    await harness.take(*(harness.callback(id, "/daily play join", -id) for id in PLAYERS))
+
+
 async def finish(harness):
-    [daily] = await harness.games()
+    daily = (await harness.games())[-1]
     await harness.take(*(harness.message(id, daily.secret) for id in PLAYERS))
     with round_trips_after(harness.store, "INSERT INTO tallies") as held:
         await harness.score()
@@ -66,13 +76,33 @@ async def test_guesses_from_the_app_lock_the_dailys_row_for_two_round_trips(harn
     assert held == [2]
 
 
-async def test_finishers_lock_the_tallies_for_two_round_trips(harness):
-    assert await finish(harness) == [2]
+async def test_finishers_lock_the_tallies_for_one_round_trip(harness):
+    assert await finish(harness) == [1]
 
 
-async def test_finishers_whose_group_has_a_post_lock_the_tallies_for_four_round_trips(harness):
-    await harness.group(PLAYERS[0], "/daily")
-    await harness.take(*(harness.callback(id, "/daily play join", FRUIT) for id in PLAYERS))
-    assert len(await rows(harness.store, schema.contestants)) == len(PLAYERS)
+@pytest.mark.parametrize("has_posts", [True, False])
+async def test_members_of_many_groups_lock_the_tallies_for_three_round_trips(harness, has_posts):
+    await join_own_groups(harness)
+    if not has_posts:
+        harness.now += timedelta(days=1)
+        await harness.take(*(harness.message(id, "/daily") for id in PLAYERS))
 
-    assert await finish(harness) == [4]
+    assert await finish(harness) == [3]
+
+    daily = (await harness.games())[-1]
+    posts = await rows(harness.store, schema.cards, kind="post", game_id=daily.id)
+    assert sorted(-post.chat_id for post in posts) == list(PLAYERS)
+    assert {post.id for post in posts} <= {notice.card_id for notice in await harness.notices()}
+
+
+async def test_a_finisher_does_not_lock_a_post_that_another_has_just_created(harness, postgres_url):
+    """The post's notifier locks its notice and then its card, so the opposite order would deadlock."""
+    await join_own_groups(harness)
+    [post, *_] = await rows(harness.store, schema.cards, kind="post")
+    new_post = cards.NewPost(post.game_id, post.chat_id, post.thread_id)
+
+    with psycopg.connect(conninfo(make_url(postgres_url))) as notifier:
+        notifier.execute("SELECT FROM cards WHERE id = %s FOR NO KEY UPDATE", [post.id])
+        await harness.store.transact(lambda tx: cards.create_posts(tx, [new_post]))
+
+    assert len(await rows(harness.store, schema.cards, kind="post")) == len(PLAYERS)
