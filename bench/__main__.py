@@ -1,4 +1,7 @@
-"""Run the benchmarks. All default sections, or idle alone, write bench/README.md; other runs print their results."""
+"""Run the benchmarks. All default sections write bench/README.md, and so does crowd, scaling or idle alone.
+
+Other runs print their results.
+"""
 
 from __future__ import annotations
 
@@ -23,16 +26,17 @@ from bench.page import readme
 from bench.peers import comparing
 from bench.peers.installing import NotInstalled
 from bench.records import ROOT, Raw, Record
+from bench.scaling import measuring as scaling
 from bench.transactions import measuring as transactions
 from codemojex.concurrency import runtime
 from codemojex.config.errors import CommandError
 
 DEFAULT_SECTIONS = (
     "crowd",
+    "scaling",
     "load",
     "miniapp",
     "baseline",
-    "profile",
     "release",
     "queues",
     "everyday",
@@ -64,7 +68,11 @@ def main() -> int:
             results = _measure(options, run_folder)
             if results.keys() >= _PAGE_SECTIONS:
                 publish(results, run_folder, page_folder)
-            elif results.keys() in ({"idle"}, {"crowd"}) and not (options.smoke or is_whole_page):
+            elif (
+                len(results) == 1
+                and results.keys() <= page.MEASURED_APART.keys()
+                and not (options.smoke or is_whole_page)
+            ):
                 [(name, record)] = results.items()
                 record.save(page_folder / "results", name)
                 _write_page(page_folder, records.load(page_folder / "results"))
@@ -161,6 +169,7 @@ def _reusable_results(sections: Sequence[str], run_folder: Path) -> dict[str, Re
 def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callable[[], Raw]:
     plan = game.SMOKE if options.smoke else game.Plan()
     baseline_plan = measuring.SMOKE if options.smoke else measuring.Plan()
+    scaling_plan = scaling.SMOKE if options.smoke else scaling.Plan()
     distant_plan = distant.SMOKE if options.smoke else distant.Plan()
     comparison = comparing.ComparisonOptions()
     # These two are smaller than their defaults, to keep the whole page short.
@@ -175,7 +184,7 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
         "load": lambda: game.load(plan),
         "scenarios": lambda: game.scenarios(plan),
         "miniapp": lambda: game.miniapp(plan),
-        "profile": lambda: game.cpu_profile(plan),
+        "scaling": lambda: runtime.run(lambda: scaling.compare(scaling_plan)),
         "release": lambda: game.release(plan, options.release),
         "queues": lambda: runtime.run(
             lambda: comparing.compare(comparison, "make bench", run_folder / _PEERS_REPORT, is_appendix=True)

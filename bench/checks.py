@@ -30,8 +30,8 @@ def section_failures(section: str, data: Raw) -> list[str]:
             return failures({"runs": [pair[key] for pair in data["pairs"] for key in ("release", "current")]})
         case "crowd":
             return list(crowd_failures(data))
-        case "profile":
-            return _problems(data)
+        case "scaling":
+            return [f"the audit check {name} failed" for name in data["violations"]]
     return []
 
 

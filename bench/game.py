@@ -3,19 +3,16 @@
 from __future__ import annotations
 
 import json
-import os
 import subprocess
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from bench import checks, first_load, profile
+from bench import checks, first_load
 from bench.databases import SQLITE, available_kinds, empty_database
 from bench.records import ROOT, Raw, git
-from codemojex.concurrency import runtime
-from codemojex.swarm.options import SwarmOptions
 
 LATENCY_MS = 150
 GLOBAL_LIMIT = 30
@@ -46,14 +43,13 @@ class Plan:
         app_s: the length of every Mini App run. Under overload, it must outlast the games that are open at its start.
         capped_s: the length of a run under a bot-wide limit. It must span several backoffs to show their cost.
         steady_rate, overload_rate: the rates at which two versions' latency and peak throughput are compared.
-        overload_players: the number of players in the overload runs and in the CPU profile, which uses the same rate.
+        overload_players: the number of players in the overload runs.
     """
 
     capacity_rates: Sequence[int] = (600, 1_200, 2_400, 4_800)
     overload_s: int = 15
     soak_rate: int = 500
     load_s: int = 45
-    profile_s: int = 15
     scenario_s: int = 25
     capped_s: int = 60
     settle_s: int = 10
@@ -74,7 +70,6 @@ SMOKE = Plan(
     overload_s=3,
     soak_rate=30,
     load_s=6,
-    profile_s=5,
     scenario_s=8,
     capped_s=8,
     settle_s=2,
@@ -187,18 +182,6 @@ def release(plan: Plan, python: str) -> Raw:
     return {"release": name, "pairs": pairs}
 
 
-def cpu_profile(plan: Plan) -> Raw:
-    """Profile CPU time at the peak rate, with rate limits off."""
-    options = SwarmOptions(rate=plan.overload_rate, seconds=plan.profile_s, players=plan.overload_players)
-    report, costs = runtime.run(lambda: profile.play(options))
-    return {
-        "cores": os.cpu_count(),
-        "report": report.as_dict(),
-        "us_by_function": {role: _round_costs(role_costs.by_step) for role, role_costs in costs.items()},
-        "us_by_package": {role: _round_costs(role_costs.by_package) for role, role_costs in costs.items()},
-    }
-
-
 def _at_share_of_capacity(options: Raw, rates: Sequence[int], overload_s: int, seconds: int) -> Raw:
     """On each database, overload the bot, and then offer it a share of the rate that it answered."""
     overloads, runs = [], []
@@ -220,10 +203,6 @@ def _overload(options: Raw, rates: Sequence[int], seconds: int, database: str) -
 
 def _offer(rate: int, seconds: int, players_per_rate: int = PLAYERS_PER_RATE) -> Raw:
     return {"rate": rate, "players": players_per_rate * rate, "seconds": seconds}
-
-
-def _round_costs(costs: Mapping[str, float]) -> dict[str, float]:
-    return {name: round(us, 1) for name, us in sorted(costs.items(), key=lambda item: -item[1])}
 
 
 def _release_name(python: str) -> str:

@@ -10,14 +10,14 @@ from dataclasses import dataclass
 from bench.baseline import bots
 from bench.baseline.usage import Usage
 from bench.crowd.bounded import GENERATOR, BoundedRun, Silent, quantiles_ms
-from bench.crowd.subjects import Subject
+from bench.crowd.subjects import DAILY_LEVEL, Subject
 from bench.game import LATENCY_MS
 from bench.records import Raw
 from codemojex.concurrency.runtime import reduced_gc
 from codemojex.local.telegram import LocalTelegram
 from codemojex.swarm.chat_run import ChatRun
 from codemojex.swarm.options import Shares, SwarmOptions
-from codemojex.swarm.players import ChatPlayer, Players, daily_level
+from codemojex.swarm.players import ChatPlayer, Players
 from codemojex.swarm.run import MAX_SLEEP_S
 from codemojex.swarm.setup import InProcessSetup
 from codemojex.swarm.system import System, telegram_options
@@ -61,7 +61,7 @@ class Steady:
         if subject.version != bots.AIOGRAM:
             async with subject.running(options) as (options, system):
                 return await run(self, options, system.telegram, system).measure()
-        _, aiogram = await asyncio.to_thread(bots.contenders, daily_level())
+        _, aiogram = await asyncio.to_thread(bots.contenders, DAILY_LEVEL)
         async with (
             LocalTelegram(options=telegram_options(options)) as telegram,
             bots.running(aiogram, telegram, webhook=False) as pid,
@@ -83,6 +83,7 @@ class _SteadyRun(BoundedRun[Players], ChatRun):
     ) -> None:
         super().__init__(options, InProcessSetup(telegram), system, Silent())
         self._plan, self._telegram, self._pid = plan, telegram, pid
+        self._crowd.daily_level = lambda: DAILY_LEVEL
 
     async def measure(self) -> Raw:
         result = await super().measure()
@@ -113,7 +114,7 @@ class _GrowingRun(_SteadyRun):
     async def measure(self) -> Raw:
         result = await super().measure()
         (began_at, taps_before, cpu_s_before), (ended_at, taps_after, cpu_s_after) = self._marks
-        taps_per_guess = daily_level().places + 1
+        taps_per_guess = DAILY_LEVEL.places + 1
         guesses = (taps_after - taps_before) / taps_per_guess
         return result | {
             "players": self._joined,

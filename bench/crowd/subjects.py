@@ -5,25 +5,41 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import gc
+import random
+import secrets
 import shlex
 import sys
 from collections.abc import AsyncIterator
+from datetime import UTC, datetime
 from pathlib import Path
 
-from sqlalchemy import make_url
+from sqlalchemy import Connection
 
 from bench.databases import POSTGRES, SQLITE, empty_database
 from bench.distant.measuring import ROUND_TRIP_MS
 from bench.records import ROOT
+from codemojex.game.calendar import local_day
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
+from codemojex.local.telegram import LocalTelegram
+from codemojex.play.daily import daily
+from codemojex.play.people import players
+from codemojex.play.people.players import Person
+from codemojex.play.rooms import games
+from codemojex.play.rooms.games import GameOptions, GameView, Limits
+from codemojex.store.engine import Store, open_store
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.system import System, start
-from tests.support.relay import distant
+from tests.support.relay import distant_database
 from tests.support.releases import Release, prepare
 
 CURRENT = "This version"
 FAR = f"{POSTGRES} {ROUND_TRIP_MS} ms away"
 DATABASES = {"sqlite": SQLITE, "far": FAR, "postgres": POSTGRES}
 """The name of each database, by its key on the command line."""
+
+DAILY_LEVEL = Level.EASY
+"""The level of a weekday's daily. A weekend's takes more taps, so runs on different days would not compare."""
 
 _UNPACKED = ROOT / "build/previous-release"
 
@@ -51,15 +67,31 @@ class Subject:
         with contextlib.ExitStack() as stack:
             url = stack.enter_context(empty_database(SQLITE if self.database == SQLITE else POSTGRES))
             if self.database == FAR:
-                relay = make_url(stack.enter_context(distant(url, ROUND_TRIP_MS)))
-                url = make_url(url).set(host=relay.host, port=relay.port).render_as_string(False)
+                url = stack.enter_context(distant_database(url, ROUND_TRIP_MS))
             python = None if self.version == CURRENT else interpreter(self.version)
             options = dataclasses.replace(options, database=url, python=python, workers=0)
             async with start(options) as system:
                 await system.until(
                     lambda: all(member.runs() for member in system.members), "the bot did not start in time"
                 )
+                async with contextlib.aclosing(open_store(url)) as store:
+                    await open_daily(store, system.telegram)
                 yield options, system
+
+
+async def open_daily(store: Store, telegram: LocalTelegram) -> GameView:
+    """Open today's daily at `DAILY_LEVEL`, before the bot can open it at the level for the day of the week."""
+    now = datetime.now(UTC)
+    day, opener = local_day(now, "UTC"), Person(telegram.person("Opener", known=True).id, "Opener")
+    options = GameOptions(DAILY_LEVEL, Mode.PEGS, daily.theme_of(day))
+
+    def write(tx: Connection) -> GameView:
+        room, player = daily.create_room(tx, day, now), players.upsert_player(tx, opener, now)
+        return games.open_game(
+            tx, room, player, options, now, random.Random(), secrets.token_hex(16), Limits()
+        )
+
+    return await store.transact(write)
 
 
 def interpreter(commit: str) -> str:

@@ -9,7 +9,6 @@ from pathlib import Path
 from bench.page import (
     baseline,
     chat,
-    cpu,
     crowd,
     distant,
     everyday,
@@ -17,6 +16,7 @@ from bench.page import (
     miniapp,
     queues,
     release,
+    scaling,
     summary,
     transactions,
 )
@@ -31,7 +31,11 @@ How fast the game answers its players, and how the emq job queue compares with o
 
 _METHOD = Path(__file__).with_name("method.md.in").read_text("utf-8")
 
-_MEASURED_APART = {"idle": "Idle commands were counted", "crowd": "The crowd was measured"}
+MEASURED_APART = {
+    "idle": "Idle commands were counted",
+    "crowd": "The crowd was measured",
+    "scaling": "More processes were measured",
+}
 """The sections that may come from another commit, because no other section is compared with them."""
 
 
@@ -55,6 +59,7 @@ class _Section:
 
 _SECTIONS = {
     "crowd": _Section(crowd.section),
+    "scaling": _Section(scaling.section, scaling.TITLE),
     "load": _Section(chat.load, chat.LOAD_TITLE, chat.headlines),
     "miniapp": _Section(miniapp.section, miniapp.TITLE, miniapp.headlines),
     "baseline": _Section(baseline.section, baseline.TITLE),
@@ -62,7 +67,6 @@ _SECTIONS = {
     "soak": _Section(chat.soak),
     "groups": _Section(chat.groups),
     "release": _Section(release.section),
-    "profile": _Section(cpu.section, cpu.TITLE),
     "queues": _Section(queues.section, queues.TITLE, standings=queues.standings),
     "everyday": _Section(everyday.section, everyday.TITLE, standings=everyday.standings),
     "distant": _Section(distant.section, distant.TITLE, standings=distant.standings),
@@ -77,12 +81,12 @@ def render(records: Mapping[str, Record]) -> str:
     Raises:
         MixedResults: the timed results do not all come from one commit and machine.
     """
-    timed = [record for name, record in records.items() if name not in _MEASURED_APART]
+    timed = [record for name, record in records.items() if name not in MEASURED_APART]
     sources = {f"commit {record.commit} on {record.machine}" for record in timed}
     if len(sources) > 1:
         raise MixedResults(f"the results must come from one commit, not from {' and '.join(sorted(sources))}")
     provenance = "".join(f"Measured at {source}." for source in sources)
-    for name, sentence in _MEASURED_APART.items():
+    for name, sentence in MEASURED_APART.items():
         if name in records and all(record.commit != records[name].commit for record in timed):
             provenance += f" {sentence} at commit {records[name].commit}."
     if any(record.smoke for record in records.values()):

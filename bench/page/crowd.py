@@ -22,7 +22,7 @@ Runs = Sequence[Raw]
 Column = Callable[[Runs], str]
 
 _METHOD = f"""
-- **The system** is one process with all the roles of `codemojex up` and its production defaults, on a new database for each run. Every Bot API request takes {LATENCY_MS} ms, and Telegram enforces its per-chat limits.
+- **The system** is one process with all the roles of `codemojex up` and its production defaults, on a new database for each run. The daily always has a weekday's level. Every Bot API request takes {LATENCY_MS} ms, and Telegram enforces its per-chat limits.
   A relay adds the distance to PostgreSQL. The simulated people, Telegram and all servers share one machine, so only ratios from one run carry over to another. The bots take turns.
 - **In a rush,** new people arrive at a fixed rate, whatever the bot does. Each thinks for about {THINK_S:g} s before a guess, wins with the last one, shares the result, and leaves after waiting {rush.PATIENCE_S:g} s for anything.
   They read the code from the database, because solving it would take CPU time from the bot.

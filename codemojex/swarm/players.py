@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 import time
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
@@ -85,11 +85,6 @@ class GameChat:
     asked_at: float = float("-inf")
 
     @property
-    def places(self) -> int:
-        """The length of a guess."""
-        return (daily_level() if self.kind is GameKind.DAILY else LEVEL).places
-
-    @property
     def is_out_of_guesses(self) -> bool:
         """Whether every player has run out of guesses and received every result."""
         return all(
@@ -150,6 +145,7 @@ class Players(Crowd):
     def __init__(self, setup: Setup, options: SwarmOptions) -> None:
         super().__init__()
         self.given_up = 0
+        self.daily_level: Callable[[], Level] = daily_level
         self._setup = setup
         self._options = options
         self._rng = random.Random(options.seed)
@@ -208,8 +204,9 @@ class Players(Crowd):
 
     def choose(self, player: ChatPlayer, buttons: GameButtons) -> Sequence[str]:
         """Pick a random guess that the player has not tried in this game."""
+        level = self.daily_level() if player.chat.kind is GameKind.DAILY else LEVEL
         while True:
-            symbols = self._rng.sample(buttons.symbols, player.chat.places)
+            symbols = self._rng.sample(buttons.symbols, level.places)
             if (guess := "".join(symbols)) not in player.sent_guesses:
                 player.sent_guesses.add(guess)
                 return symbols

@@ -75,6 +75,17 @@ class Member:
         """Return the tail of the process's output."""
         return self.log.read_text("utf-8", errors="replace")[-1_500:].strip()
 
+    def miniapp_url(self) -> str:
+        """Return the address of a bot's Mini App listener.
+
+        Raises:
+            BadSettings: the bot has no such listener.
+        """
+        log = self.log.read_text("utf-8", errors="replace")
+        if (match := re.search(rf"{MINIAPP_PORT_PREFIX} (\d+)", log)) is None:
+            raise BadSettings("--miniapp requires a version with the Mini App, but --python has an older one")
+        return f"http://127.0.0.1:{match[1]}/"
+
 
 @dataclass(slots=True)
 class System:
@@ -163,14 +174,8 @@ class System:
         return mib_by_role
 
     def miniapp_url(self) -> str:
-        """Return the address of the bot's Mini App listener.
-
-        Raises:
-            BadSettings: the bot has no such listener.
-        """
-        if (match := re.search(rf"{MINIAPP_PORT_PREFIX} (\d+)", self.bot.output())) is None:
-            raise BadSettings("--miniapp requires a version with the Mini App, but --python has an older one")
-        return f"http://127.0.0.1:{match[1]}/"
+        """Return the address of the oldest bot's Mini App listener."""
+        return self.bot.miniapp_url()
 
     @property
     def bot(self) -> Member:

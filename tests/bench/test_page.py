@@ -11,7 +11,7 @@ import pytest
 from bench import __main__ as command
 from bench import page, records
 from bench.baseline.measuring import Plan
-from bench.page import cpu, release
+from bench.page import release
 from bench.peers.measuring import BASELINE, RAW, TASKS
 from bench.records import ROOT, Raw, Record
 from codemojex.monitoring.monitor import FIRST_DELAY_S, HEALTHY_INTERVAL_S
@@ -61,7 +61,7 @@ def test_publishing_leaves_out_the_details_that_the_page_does_not_use(tmp_path):
     sample = {"second": 0, "mib": {"bot": 1, "worker": 2, "Valkey": 3}}
     measured = copy.deepcopy(RESULTS)
     load = measured["load"].data
-    for run in (*load["overload"], *load["runs"], measured["profile"].data):
+    for run in (*load["overload"], *load["runs"]):
         run["report"] |= {"audit": {"holds": True}, "by_kind": {"private": 1}, "memory": [sample]}
     measured["soak"] = copy.deepcopy(measured["load"])  # its section shows the memory
 
@@ -77,12 +77,6 @@ def test_the_idle_period_skips_the_first_health_check_and_includes_one_later_che
 
     assert FIRST_DELAY_S + 3 <= plan.settle_s <= FIRST_DELAY_S + HEALTHY_INTERVAL_S - 3
     assert plan.idle_s == HEALTHY_INTERVAL_S
-
-
-def test_cpu_shares_leave_out_the_backlog_that_is_answered_after_the_run():
-    report = {"seconds": 10, "sent": 6_000, "rate_in_window": 400, "processor_us": {"bot": 2_000}}
-
-    assert "bot 80%" in cpu.section(RESULTS["profile"].data | {"report": report})
 
 
 def _run(rate: float, *broken: str) -> Raw:

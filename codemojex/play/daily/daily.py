@@ -68,7 +68,7 @@ def get_or_open(
     if room is None:
         if daily_closes_at(day, tz) <= now:
             raise DayOver(day)
-        room = _create_room(tx, day, now)
+        room = create_room(tx, day, now)
     if games_.last_closed_game(tx, room) is not None:
         raise DayOver(day)
     options = GameOptions(level_of(day), Mode.PEGS, theme_of(day))
@@ -200,7 +200,7 @@ def oldest_day(now: datetime, tz: str) -> str:
     return local_day(now - GRACE_PERIOD, tz)
 
 
-def _create_room(tx: Connection, day: str, now: datetime) -> Room:
+def create_room(tx: Connection, day: str, now: datetime) -> Room:
     """Create the daily's room for ``day``, or wait for the transaction that is creating it."""
     values = {"kind": RoomKind.DAILY, "title": day, "day": day, "created_at": now}
     id = tx.execute(_upsert_room(tx.dialect.name), values).scalar_one()
