@@ -47,9 +47,8 @@ class PoolWatcher:
             self._engines += outbox._engines() if outbox else ()
         # Flask-SQLAlchemy shows its engines only inside an app context, which a middleware may push for each job.
         if "flask_sqlalchemy" in sys.modules:
-            with contextlib.suppress(
-                RuntimeError
-            ):  # before Flask 2.3, signals need a package that may be missing
+            # Before Flask 2.3, signals need a package that may be missing.
+            with contextlib.suppress(RuntimeError):
                 sys.modules["flask"].appcontext_pushed.connect(_note_flask_engines)
 
     async def watch(self, _connect: object) -> None:
@@ -106,8 +105,7 @@ def _full_django_pools() -> Iterator[tuple[str, int]]:
 
 def _note_flask_engines(app: Any, **_: object) -> None:
     """Remember the engines of the first app context that has any. Later contexts then cost nothing."""
-    with contextlib.suppress(
-        Exception
-    ):  # the application's context must not fail, whatever it calls "sqlalchemy"
+    # The application's context must not fail, whatever extension it calls "sqlalchemy".
+    with contextlib.suppress(Exception):
         _flask_engines.update(app.extensions["sqlalchemy"].engines.values())
         sys.modules["flask"].appcontext_pushed.disconnect(_note_flask_engines)
