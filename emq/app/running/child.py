@@ -25,7 +25,7 @@ from typing import Any, cast
 from ...results import DONE
 from ...support.background import run_now
 from ...support.escaping import SafeFormatter
-from ...support.output import LOG_LAYOUT_WITH_PID, escape_unencodable, print_promptly
+from ...support.output import LOG_LAYOUT_WITH_PID, escape_unencodable, outlive_terminal, print_promptly
 from ...support.signals import hangup_would_kill
 from ...support.subprocesses import die_with_parent
 from ...worker.integrations.django_connections import call_with_fresh_connections, with_fresh_connections
@@ -48,6 +48,7 @@ def main() -> None:
         signal.signal(signal.SIGHUP, _ignore)
     os.register_at_fork(after_in_child=lambda: _reset_after_fork(channel))
     print_promptly()
+    outlive_terminal()
     escape_unencodable()
     while True:
         location, sys.argv, *settings = json.loads(_receive(channel))

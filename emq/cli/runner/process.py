@@ -20,7 +20,7 @@ from ...monitoring.metrics import Metric
 from ...queue.jobs import Queue
 from ...results import described
 from ...support.background import start_task
-from ...support.output import escape_unencodable, print_promptly
+from ...support.output import escape_unencodable, outlive_terminal, print_promptly
 from ...worker.integrations.django_caches import warn_of_shared_caches
 from ...worker.job import HeldJob
 from ...worker.options import Lifespan, WorkerOptions
@@ -55,6 +55,7 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
     """
     restore_default_signals()  # no job has been claimed yet, so a signal can safely kill the process
     print_promptly()
+    outlive_terminal()
     escape_unencodable()
     has_url_variable = bool(os.environ.get("REDIS_URL"))  # the application may set it later, from a file
     handler = load_handler(config.handler, has_middleware=bool(config.middleware))

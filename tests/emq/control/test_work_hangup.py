@@ -2,19 +2,21 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import os
 import signal
+import sys
 
 import pytest
 
 import emq
 from emq.cli.runner.shutdown import Shutdown, keeping_process
 from emq.support.signals import hangup_would_kill
-from tests.emq.control.work_command import Running, Work
+from tests.emq.control.work_command import WITHIN_S, Running, Work
 
 TASKS = """
-import asyncio, contextlib, multiprocessing, os, pathlib, signal, time
+import asyncio, contextlib, multiprocessing, os, pathlib, signal, sys, time
 import emq
 
 def reopen(*_):
@@ -36,6 +38,10 @@ def charge() -> None:
     print(os.getpid())
     while not pathlib.Path("paid").exists():
         time.sleep(0.01)
+    if os.environ.get("IN_TERMINAL"):
+        print("paid")
+        os.write(1, b"also after the first failed write")
+        print("paid", file=sys.stderr)
     fork = multiprocessing.get_context("fork").Process(target=signal.raise_signal, args=[signal.SIGHUP])
     if not os.environ.get("HANDLER"):
         fork.start()
@@ -88,6 +94,43 @@ async def test_a_hangup_lets_a_job_finish_and_never_counts_as_a_second_signal(
     os.kill(pid, signal.SIGHUP)
 
     await assert_finishes(work, running)
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize(
+    ("flags", "variables"),
+    [
+        ([], {}),
+        ([], {"PYTHONUNBUFFERED": "1"}),
+        ([], {"IN_PROCESS": "1"}),
+        (["--processes=1"], {}),
+        (["--reload"], {}),
+    ],
+    ids=["alone", "unbuffered", "own process", "supervised", "reloaded"],
+)
+async def test_a_task_that_prints_finishes_after_its_terminal_has_closed(work, jobs, flags, variables):
+    (work.folder / "billing.py").write_text(TASKS)
+    environment = (
+        work.environment | {"QUEUE": jobs.name, "IN_TERMINAL": "1", "PYTHONUNBUFFERED": ""} | variables
+    )
+    await jobs.enqueue(emq.mint("JOB"), json.dumps({"task": "charge", "arguments": {}}))
+    window, terminal = os.openpty()
+    command = [sys.executable, "-m", "emq", "work", "billing:app", *flags]
+    process = await asyncio.create_subprocess_exec(
+        *command, cwd=work.folder, env=environment, stdout=terminal, stderr=terminal
+    )
+    work.started.append(running := Running(process))
+    os.close(terminal)
+    with os.fdopen(window, errors="replace") as screen:
+        await asyncio.to_thread(next, (line for line in screen if line.strip().isdigit()))
+
+    process.send_signal(signal.SIGHUP)
+    (work.folder / "paid").touch()
+
+    assert await asyncio.wait_for(running.process.wait(), WITHIN_S) == 0
+    counts = await jobs.counts()
+    assert (counts.waiting, counts.active, counts.dead) == (0, 0, 0)
 
 
 @pytest.mark.thorough
