@@ -62,8 +62,8 @@ def warn_of_unsent_signals() -> None:
     }
     if unheard := sorted(name for name in names if not name.startswith(f"{UNUSED_PACKAGE}.")):
         log.warning(
-            "emq sends the signals of %s, not those of %s, so it never calls %s. On Django 6, it uses "
-            "django_tasks only if that is in INSTALLED_APPS",
+            "emq sends the signals of %s, not those of %s, so it never calls %s. Connect each receiver to the "
+            "signals that emq sends. On Django 6, emq uses django_tasks only if that is in INSTALLED_APPS",
             PACKAGE,
             UNUSED_PACKAGE,
             ", ".join(unheard),

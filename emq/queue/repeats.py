@@ -398,7 +398,7 @@ def _next_cron_time(cron: str, now_ms: int) -> int:
     except (CronSimError, ValueError) as error:
         raise MalformedArgument(
             f"{' '.join(fields)!r:.60} is not a valid cron expression ({error!s:.60}): "
-            "use five fields such as '0 9 * * 1-5'"
+            "use five fields such as '0 9 * * 1-5', in which a range goes from low to high, and * means any value"
         ) from error
     except StopIteration as error:
         raise MalformedArgument(f"{' '.join(fields)!r:.60} never matches any future time") from error

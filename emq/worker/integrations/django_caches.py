@@ -27,7 +27,7 @@ def warn_of_shared_caches(url: str) -> None:
         if any(_databases(str(each), db) & _databases(url) for each in locations):
             log.warning(
                 "CACHES[%r] uses the queue's database at %s, so cache.clear() deletes every job; "
-                "give the cache or the queue another database, as in redis://host:6379/9, "
+                "give the cache or the queue another database number in its URL, "
                 "or another server if this one has only database 0",
                 alias,
                 parse_url(url).display_url,
