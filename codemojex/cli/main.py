@@ -296,7 +296,7 @@ def bot(
 def worker() -> None:
     """Run a worker, which scores guesses.
 
-    You can run any number of these processes, on any machines that can reach the database and the queue server.
+    You can run several of these processes, on any machines that can reach the database and the queue server.
     """
     _run(worker=True)
 
@@ -305,7 +305,7 @@ def worker() -> None:
 def notifier() -> None:
     """Run a notifier, which sends messages.
 
-    You can run any number of these processes, on any machines that can reach the database and the queue server.
+    You can run several of these processes, on any machines that can reach the database and the queue server.
     """
     _run(notifier=True)
 
