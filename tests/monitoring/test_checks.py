@@ -27,7 +27,7 @@ from codemojex.net.open_files import FileShares
 from codemojex.net.webhook_challenge import CHALLENGE_HEADER, PROOF_HEADER, SECRET_HEADER, prove
 from codemojex.upkeep.backups.catalog import Failure
 from codemojex.upkeep.backups.status import BackupStatus
-from tests.emq.core.test_addresses import HEALTHY, SILENT, silent
+from tests.support.ports import silent
 from tests.support.requirements import require_program
 from tests.support.topologies import make_certificate
 
@@ -126,16 +126,18 @@ async def test_certificate_is_read_although_the_hosts_first_address_is_silent(tm
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(certificate, key)
     monkeypatch.setenv("SSL_CERT_FILE", str(certificate))
-    look_up = socket.getaddrinfo
+    look_up, healthy_ip, silent_ip = socket.getaddrinfo, "127.0.0.1", "127.0.0.2"
 
     def resolve(host, *args, **hints):
-        ips = [SILENT, HEALTHY] if host == "localhost" else [host]
+        ips = [silent_ip, healthy_ip] if host == "localhost" else [host]
         return [found for ip in ips for found in look_up(ip, *args, **hints)]
 
-    async with await asyncio.start_server(lambda _, writer: writer.close(), HEALTHY, ssl=context) as server:
+    async with await asyncio.start_server(
+        lambda _, writer: writer.close(), healthy_ip, ssl=context
+    ) as server:
         port = server.sockets[0].getsockname()[1]
         monkeypatch.setattr(socket, "getaddrinfo", resolve)
-        with silent(SILENT, port):
+        with silent(silent_ip, port):
             assert await fetch_certificate("localhost", port) is not None
 
 

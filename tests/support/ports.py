@@ -6,6 +6,7 @@ import contextlib
 import itertools
 import os
 import random
+import select
 import socket
 import sys
 from collections.abc import Iterator
@@ -56,3 +57,11 @@ def free_ports(count: int) -> list[int]:
 
 def free_port() -> int:
     return free_ports(1)[0]
+
+
+@contextlib.contextmanager
+def silent(ip: str, port: int) -> Iterator[None]:
+    """Listen with a full backlog, so that the kernel drops the packets of further clients. Linux only."""
+    with socket.create_server((ip, port), backlog=0) as listener, socket.create_connection((ip, port)):
+        assert select.select([listener], [], [], 60)[0]
+        yield

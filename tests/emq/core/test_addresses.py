@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
-import select
 import socket
 import sys
 from collections.abc import Iterator
@@ -15,6 +13,7 @@ import emq
 from emq.connection import addresses
 from emq.errors import NotSent
 from tests.emq.core.tls_servers import TOPOLOGIES, deployed
+from tests.support.ports import silent
 from tests.support.waiting import running, until
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux ignores clients beyond a backlog")
@@ -46,14 +45,6 @@ def run(request, monkeypatch):
             return runner.run(coroutine)
 
     return run
-
-
-@contextlib.contextmanager
-def silent(ip: str, port: int) -> Iterator[None]:
-    """Listen with a full backlog, so that the kernel drops the packets of further clients."""
-    with socket.create_server((ip, port), backlog=0) as listener, socket.create_connection((ip, port)):
-        assert select.select([listener], [], [], 60)[0]
-        yield
 
 
 @pytest.fixture

@@ -17,23 +17,12 @@ from pydantic_core import ArgsKwargs
 
 import emq
 from emq.errors import MalformedArgument
+from tests.emq.tasks.echo_tasks import WARNING, decode, echo
 from tests.support.log_events import records
 from tests.support.releases import VERSION_0_9, import_emq, require
 
-WARNING = "emq.tasks.argument_changed"
 CAMEL = ConfigDict(alias_generator=to_camel)
 serial_numbers = itertools.count()
-
-
-def echo(annotation, release=emq, **options):
-    def function(value): ...
-
-    function.__annotations__ = {"value": annotation}
-    return release.task(**options)(function)
-
-
-def decode(task, payload):
-    return task.parameters.read(json.loads(payload)["arguments"])["value"]
 
 
 def send(annotation, value):

@@ -12,7 +12,7 @@ from uuid import UUID
 import pytest
 
 from emq.errors import MalformedArgument
-from tests.emq.tasks.test_dataclasses import WARNING, decode, echo
+from tests.emq.tasks.echo_tasks import WARNING, decode, echo
 from tests.support.log_events import records
 from tests.support.releases import OLD, import_emq, require
 

@@ -11,7 +11,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from tests.emq.tasks.test_dataclasses import WARNING, decode, echo
+from tests.emq.tasks.echo_tasks import WARNING, decode, echo
 from tests.support.log_events import records
 
 NINE_IN_BERLIN = time(9, tzinfo=ZoneInfo("Europe/Berlin"))

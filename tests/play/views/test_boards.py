@@ -145,7 +145,9 @@ async def test_view_queries_select_the_secret_only_for_closed_games(store):
         await table.store.read(lambda tx: games.last_closed_game(tx, table.room))
         await table.guess(MISS)
 
-    statements = [" ".join(statement.split()) for statement, _ in sent]
+    # Admission compares a guess with the secret, which yields only a boolean.
+    comparison = ".symbols = (SELECT games.secret FROM games WHERE games.id = submitted.game_id)"
+    statements = [" ".join(statement.split()).replace(comparison, "") for statement, _ in sent]
     reading = [text for text in statements if "secret" in text or "nonce" in text]
     assert len(reading) >= 4
     for text in reading:
