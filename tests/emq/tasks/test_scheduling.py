@@ -15,6 +15,7 @@ from emq.queue.declarations import Declarations, Limit, Rate, Schedule, tasks_of
 from emq.queue.repeat_copies import RepeatCopies
 from emq.queue.repeats import Repeats
 from emq.testing import run_until_empty
+from emq.queue.declarations import SCHEDULE_TTL_S
 from emq.worker.upkeep import declarer
 from tests.emq.runtime.conftest import until_idle
 from tests.support.log_events import records
@@ -50,7 +51,9 @@ async def expire_declarations(jobs: emq.Queue) -> None:
     """Simulate that the workers which declared something have been gone for a minute."""
     keys = emq.Keyspace(jobs.name)
     for name in await jobs.conn.command("SMEMBERS", keys.declarations):
-        assert 0 < await jobs.conn.command("PTTL", keys.declared + name.decode()) <= 60_000
+        # A heartbeat, which may or may not have come yet, renews a schedule for longer than a limit.
+        limit_s = 60 if name.startswith((b"limit:", b"rate:")) else SCHEDULE_TTL_S
+        assert 0 < await jobs.conn.command("PTTL", keys.declared + name.decode()) <= limit_s * 1_000
         await jobs.conn.command("DEL", keys.declared + name.decode())
 
 
