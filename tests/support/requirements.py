@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import shutil
 import sys
+from importlib.metadata import version
 from typing import NoReturn
 
 import pytest
@@ -24,3 +25,9 @@ def require_program(name: str) -> str:
     """Return the path of a program on PATH, or report it as `missing`."""
     __tracebackhide__ = True
     return shutil.which(name) or missing(name)
+
+
+def require_cron_seconds() -> None:
+    """Skip the test on a cronsim that has no field for seconds, which `make test-lowest-emq` installs."""
+    if tuple(map(int, version("cronsim").split(".")[:2])) < (2, 7):
+        pytest.skip("a field for seconds needs cronsim 2.7")

@@ -18,6 +18,7 @@ import emq
 from emq.keys import Keyspace
 from emq.queue.repeats import Repeat, Repeats
 from tests.emq.runtime.working import WorkerProcess
+from tests.support.requirements import require_cron_seconds
 from tests.support.waiting import running, until
 
 # Each zone changes its clocks twice a year, on a Sunday, and goes forward at 2:00.
@@ -135,11 +136,12 @@ async def test_each_occurrence_creates_one_job_even_if_the_firing_workers_are_ki
     assert (counts.completed, counts.waiting, counts.active) == (len(made), 0, 0)
 
 
-async def test_times_skipped_or_repeated_by_daylight_saving_fire_once() -> None:
-    def times(cron: str, *after: int) -> list[str]:
-        first = Repeat("", b"", utc_ms(*after), cron=cron)
-        return [f"{time:%d %H:%M}" for time in first.times(4)[1:]]
+def times(cron: str, *after: int) -> list[str]:
+    first = Repeat("", b"", utc_ms(*after), cron=cron)
+    return [f"{time:%d %H:%M}" for time in first.times(4)[1:]]
 
+
+async def test_times_skipped_or_repeated_by_daylight_saving_fire_once() -> None:
     # In Berlin, 2:30 is skipped on 28 March and occurs twice on 31 October.
     assert times("30 2 * * * Europe/Berlin", 2027, 3, 27, 1, 30) == ["28 01:00", "29 00:30", "30 00:30"]
     assert times("30 2 * * * Europe/Berlin", 2027, 10, 30, 0, 30) == ["31 00:30", "01 01:30", "02 01:30"]
@@ -147,7 +149,10 @@ async def test_times_skipped_or_repeated_by_daylight_saving_fire_once() -> None:
     assert times("30 2 * * * Europe/Berlin", 2027, 10, 31, 1, 10)[0] == "01 01:30"
     # A wildcard hour continues through both passes.
     assert times("*/30 * * * * Europe/Berlin", 2027, 10, 31, 0, 30) == ["31 01:00", "31 01:30", "31 02:00"]
-    # With a field for seconds or a wildcard minute, a skipped time does not fire, and a repeated one fires twice.
+
+
+async def test_with_seconds_or_a_wildcard_minute_daylight_saving_skips_and_repeats_times() -> None:
+    require_cron_seconds()
     assert times("0 30 2 * * * Europe/Berlin", 2027, 3, 27, 1, 30)[0] == "29 00:30"
     assert times("0 30 2 * * * Europe/Berlin", 2027, 10, 30, 0, 30) == ["31 00:30", "31 01:30", "01 01:30"]
     assert times("*/30 2 * * * Europe/Berlin", 2027, 3, 27, 1, 30)[0] == "29 00:00"

@@ -11,11 +11,10 @@ import pytest
 
 import emq
 from emq.queue import repeat_copies
-from emq.queue.declarations import Declarations, Limit, Rate, Schedule, tasks_of_lanes
+from emq.queue.declarations import SCHEDULE_TTL_S, Declarations, Limit, Rate, Schedule, tasks_of_lanes
 from emq.queue.repeat_copies import RepeatCopies
 from emq.queue.repeats import Repeats
 from emq.testing import run_until_empty
-from emq.queue.declarations import SCHEDULE_TTL_S
 from emq.worker.upkeep import declarer
 from tests.emq.runtime.conftest import until_idle
 from tests.support.log_events import records

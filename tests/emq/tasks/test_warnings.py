@@ -20,6 +20,7 @@ from emq.monitoring.metrics import of_worker
 from emq.queue import repeats
 from emq.testing import run_until_empty
 from tests.support.log_events import records
+from tests.support.requirements import require_cron_seconds
 
 pytestmark = pytest.mark.slow
 
@@ -222,6 +223,8 @@ def test_another_function_or_another_file_cannot_take_a_task_s_name(load):
     ],
 )
 async def test_a_cron_step_beyond_its_field_is_reported_once(jobs, caplog, expression, warnings):
+    if len(expression.split()) == 6:
+        require_cron_seconds()
     for declares_task in (True, False):
         repeats._warn_of_long_step.cache_clear()
         caplog.clear()
