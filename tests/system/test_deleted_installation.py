@@ -8,6 +8,7 @@ import sqlite3
 import subprocess
 import sys
 import sysconfig
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -15,6 +16,7 @@ from sqlalchemy import make_url
 
 import emq
 from codemojex.scoring.guess_lanes import shard_names
+from emq.monitoring.fleet import ranked_workers
 from tests.support.releases import ROOT
 from tests.support.waiting import until
 from tests.system.deployment import GUESSES, TOKEN, all_delivered, on_sqlite
@@ -69,6 +71,9 @@ async def test_a_guess_is_retried_renewed_and_reported(deployment, tmp_path, ale
             stack.callback(process.kill)
             stack.callback(lambda log=log: print(log.read_text()[-3_000:]))
         await until(lambda: all("process.running" in log.read_text() for log in logs.values()), within_s=90)
+        # A process logs that as it starts its queue worker, which still imports its own modules.
+        for name in ("GUESS_QUEUE", "NOTIFY_QUEUE"):
+            await until(partial(ranked_workers, [conn.queue(deployment.settings[name])]), "a worker reports")
         shutil.rmtree(site)
         await ada.send("/new normal classic")
         await until(ada.inbox, "Ada has a board")
