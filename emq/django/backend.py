@@ -39,7 +39,18 @@ DEFAULT_RESULT_TTL = timedelta(days=1)
 _NO_OPTIONS = SendOptions()
 
 
-class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
+class _VersionChecked(BaseTaskBackend):  # type: ignore[misc]
+    """Checks the framework's version before ``__init__``, because django-tasks 0.11 makes the backend abstract.
+
+    In `EmqBackend` itself, ``__new__`` would hide the class's signature.
+    """
+
+    def __new__(cls, *args: Any, **kwargs: Any) -> Self:
+        check_version()
+        return super().__new__(cls)  # type: ignore[no-any-return]
+
+
+class EmqBackend(_VersionChecked):
     """Runs Django tasks on emq. Start its workers with ``manage.py emq_worker``.
 
     Attributes:
@@ -54,11 +65,6 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
     supports_defer = True
     supports_get_result = True
     supports_priority = True
-
-    def __new__(cls, *args: Any, **kwargs: Any) -> Self:
-        """Check the framework's version here, because django-tasks 0.11 makes this class abstract."""
-        check_version()
-        return super().__new__(cls)  # type: ignore[no-any-return]
 
     def __init__(self, alias: str, params: Mapping[str, Any]) -> None:
         super().__init__(alias, params)
