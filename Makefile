@@ -125,7 +125,7 @@ test-django: $(VENV)/tests ## Run emq's Django tests and example on Django 6, wi
 
 test-applications: $(VENV)/tests ## Install Wagtail from PyPI, and edit a new site on emq. It runs on Django 6, or on 5.2 with WITH=3.11.
 	@$(UV) venv --clear --python $(PYTHON_FOR_DJANGO_6) build/$@
-	@$(UV) pip install --python build/$@ --compile-bytecode --reinstall-package emq "./packaging/emq[django]" "wagtail>=8.1,<9" "psycopg[binary,pool]>=3.2,<4"
+	@$(UV) pip install --python build/$@ --compile-bytecode --reinstall "./packaging/emq[django]" "wagtail>=8.1,<9" "psycopg[binary,pool]>=3.2,<4"
 	@$(BIN)/python -m pytest tests/applications/checks.py $(ARGS)
 
 test-platforms: $(VENV)/tests ## On Linux, run the quick tests under an imitation of macOS, and emq under Wine. SYSTEM=macos or windows chooses one.
