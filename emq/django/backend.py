@@ -40,9 +40,10 @@ _NO_OPTIONS = SendOptions()
 
 
 class _VersionChecked(BaseTaskBackend):  # type: ignore[misc]
-    """Checks the framework's version before ``__init__``, because django-tasks 0.11 makes the backend abstract.
+    """Refuses a django-tasks that is too old, with an error that names the version.
 
-    In `EmqBackend` itself, ``__new__`` would hide the class's signature.
+    The check is in ``__new__``, because 0.11 has an abstract method that the backend lacks, so Python would raise its
+    own error before ``__init__``. It is in a base class, because it would otherwise hide `EmqBackend`'s signature.
     """
 
     def __new__(cls, *args: Any, **kwargs: Any) -> Self:

@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 import asyncio
+import errno
 import json
 import os
 import signal
 import sys
+from types import SimpleNamespace
 
 import pytest
 
 import emq
 from emq.cli.runner.shutdown import Shutdown, keeping_process
+from emq.support.output import outlive_terminal
 from emq.support.signals import hangup_would_kill
 from tests.emq.control.work_command import WITHIN_S, Running, Work
 
@@ -131,6 +134,17 @@ async def test_a_task_that_prints_finishes_after_its_terminal_has_closed(work, j
     assert await asyncio.wait_for(running.process.wait(), WITHIN_S) == 0
     counts = await jobs.counts()
     assert (counts.waiting, counts.active, counts.dead) == (0, 0, 0)
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs /dev/full")
+def test_a_write_that_fails_for_another_reason_still_raises(monkeypatch):
+    with open("/dev/full", "wb", buffering=0) as device, monkeypatch.context() as patch:
+        for name in ("stdout", "stderr"):
+            patch.setattr(sys, name, SimpleNamespace(buffer=device, fileno=device.fileno))
+        outlive_terminal()
+
+        with pytest.raises(OSError, match=rf"Errno {errno.ENOSPC}\b"):
+            device.write(b"lost")
 
 
 @pytest.mark.thorough
