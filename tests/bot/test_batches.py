@@ -11,7 +11,9 @@ from sqlalchemy.exc import DBAPIError
 from sqlalchemy.util import await_
 from structlog.testing import capture_logs
 
+from codemojex.bot.admins import groups_needing_admins
 from codemojex.bot.batch import Batch
+from codemojex.bot.raw_updates import parse_plain_message
 from codemojex.play.admission import batches, updates
 from codemojex.play.admission.senders import senders
 from codemojex.play.rooms.games import Limits
@@ -19,7 +21,19 @@ from codemojex.store import schema
 from codemojex.store.engine import StoreDown, TryAgain
 from codemojex.store.locks import lock_player
 from tests.play.makers import WRONG
-from tests.support.intake import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, chat_of, person
+from tests.support.intake import (
+    ADA,
+    BO,
+    CY,
+    FRUIT,
+    MISS,
+    NEAR,
+    SECRET,
+    IntakeHarness,
+    chat_of,
+    person,
+    private_message,
+)
 from tests.support.statements import rows, sent_by
 from tests.support.wording import has_message, message_text
 
@@ -413,3 +427,27 @@ async def test_refused_guess_is_recorded_with_its_reason(harness):
         ("refused", "already_tried"),
         ("refused", "no_game"),
     ]
+
+
+@pytest.mark.parametrize("odd", [{"id": {}}, [[]], None, 7], ids=str)
+@pytest.mark.parametrize("text", ["🍌🍎🍇🍓🍒🍍", "/giveup"])
+async def test_malformed_chat_type_does_not_affect_other_updates_in_the_batch(store, odd, text):
+    harness = IntakeHarness(store)
+    await harness.private(ADA, "/new")
+    malformed, guess = harness.message(ADA, text), harness.message(ADA, "🍌🍎🍇🍓🍒🍍")
+    malformed["message"]["chat"] = {"id": -5, "type": odd, "title": "Fruit"}
+
+    await harness.take(malformed, guess)
+
+    assert len(await harness.guesses()) == 1
+    assert groups_needing_admins([malformed]) == []
+    assert parse_plain_message(malformed) is None
+
+
+async def test_update_with_an_out_of_range_id_does_not_block_the_batch(store):
+    harness = IntakeHarness(store)
+    await harness.take(private_message("/new", 1, 1))
+
+    await harness.take({"update_id": 2**63, "brand_new_thing": {}}, private_message("🍎🍌🍇🍓🍒🍍", 2, 2))
+
+    assert await harness.guesses() == ["🍎🍌🍇🍓🍒🍍"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from codemojex.store import schema
-from tests.support.intake import ADA, BO, FRUIT, NEAR, SECRET
+from tests.support.intake import ADA, BO, FRUIT, NEAR, SECRET, IntakeHarness, private_message
 from tests.support.statements import rows
 from tests.support.wording import message_text
 
@@ -89,3 +89,21 @@ async def test_user_posting_as_a_channel_cannot_give_up_or_change_settings(harne
     assert (await harness.game(FRUIT)).state == "open"
     assert (await rows(harness.store, schema.chats))[0].mode is None
     assert (await harness.replies(FRUIT))[1:] == [message_text("aside-anonymous")] * 2
+
+
+@pytest.mark.parametrize(
+    "fields",
+    [
+        {"forward_origin": {"type": "hidden_user", "date": 1_796_000_000, "sender_user_name": "Bo"}},
+        {"from": {"id": ADA, "is_bot": True, "first_name": "Ada"}},
+    ],
+    ids=["forwarded", "a bot's"],
+)
+async def test_guesses_that_are_forwarded_or_from_bots_are_not_admitted(store, fields):
+    harness = IntakeHarness(store)
+    await harness.take(private_message("/new", 1, 1))
+    update = private_message("🍎🍌🍇🍓🍒🍍", 2, 2)
+
+    await harness.take({"update_id": 2, "message": update["message"] | fields})
+
+    assert await harness.guesses() == []

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import errno
 from contextlib import suppress
 from typing import Any
@@ -13,7 +14,7 @@ from codemojex.play.admission import updates
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import StoreDown, open_store
 from tests.support.commits import SUCCEEDS, FaultyCommits
-from tests.support.intake import ADA, NEAR, IntakeHarness, Raw
+from tests.support.intake import ADA, NEAR, IntakeHarness, Raw, private_message
 from tests.support.proxy import FaultProxy
 
 FAULTS = ("F", "L", "FFF", "LLL")
@@ -99,3 +100,25 @@ async def test_update_is_not_quarantined_when_its_handler_runs_out_of_file_descr
     await harness.take(ping)
 
     assert await harness.outcomes([ping]) == ["handled"]
+
+
+@pytest.mark.parametrize("error_type", [StoreDown, RuntimeError])
+async def test_lost_commit_reply_admits_the_guess_once_and_triggers_a_reread(store, error_type):
+    harness = IntakeHarness(store)
+    await harness.take(private_message("/new", 1, 1))
+    transact = store.transact
+
+    async def lost(fn, **options):
+        await transact(fn, **options)
+        store.transact = transact
+        raise error_type("the answer was lost")
+
+    store.transact = lost
+    guess = private_message("🍎🍌🍇🍓🍒🍍", 2, 2)
+    with contextlib.suppress(error_type):  # an error other than an outage is retried at once
+        await harness.take(guess)
+
+    await harness.take(guess)
+
+    assert await harness.guesses() == ["🍎🍌🍇🍓🍒🍍"]
+    assert harness.rereads == 1

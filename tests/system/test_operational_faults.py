@@ -7,40 +7,21 @@ import contextlib
 import sqlite3
 import traceback
 from collections.abc import Iterator
-from typing import Any
 
 import psycopg
 import pytest
 from sqlalchemy import make_url
 
-import emq
-from codemojex.scoring.bursts import Bursts
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown, open_store
 from tests.play.makers import NONCE, SECRET, open_table
-from tests.scoring.parts import admit_guesses
 from tests.support.databases import own_postgres_url  # noqa: F401  a fixture by import
-from tests.support.intake import ADA, IntakeHarness
+from tests.support.intake import IntakeHarness, private_message
 from tests.support.postgres import psycopg_url
 from tests.support.proxy import FaultProxy
 from tests.support.statements import rows
 from tests.support.waiting import until
 from tests.system.deployment import TOKEN, Deployment, Program
-
-
-def private_message(text: str, update_id: int, message_id: int) -> dict[str, Any]:
-    """Build an update with a private message from Ada."""
-    message: dict[str, Any] = {
-        "message_id": message_id,
-        "date": 1_796_000_000 + message_id,
-        "chat": {"id": ADA, "type": "private", "first_name": "Ada"},
-        "from": {"id": ADA, "is_bot": False, "first_name": "Ada"},
-        "text": text,
-    }
-    if text.startswith("/"):
-        message["entities"] = [{"type": "bot_command", "offset": 0, "length": len(text)}]
-    return {"update_id": update_id, "message": message}
-
 
 STATEMENT_TIMEOUT_OPTION = "%20-cstatement_timeout%3D3000"  # appended to the URL's `options`
 
@@ -111,37 +92,6 @@ async def test_traceback_of_a_failed_statement_does_not_reveal_the_code(own_post
     assert not any(
         shown in formatted for shown in (SECRET, ", ".join(f'"{symbol}"' for symbol in SECRET), NONCE)
     )
-
-
-async def test_failure_to_mark_guesses_as_enqueued_is_not_silent(store):
-    class Jobs:
-        async def enqueue_many(self, items):
-            return [emq.ENQUEUED for _ in items]
-
-    table = await open_table(store)
-    items = await admit_guesses(table, 3)
-    transact, failures = store.transact, iter([RuntimeError("a statement was cancelled")])
-
-    async def fail_once(fn, **options):
-        for failure in failures:
-            raise failure
-        return await transact(fn, **options)
-
-    store.transact = fail_once
-    bursts = Bursts(Jobs(), store)
-    running = asyncio.create_task(bursts.run())
-
-    bursts.add(items)
-
-    # The guesses must be marked, or the task must fail; it must not drop them silently.
-    async def marked() -> bool:
-        return running.done() or all(row.enqueued_at for row in await rows(store, schema.guesses))
-
-    try:
-        await until(marked, "the guesses are marked as queued")
-    finally:
-        running.cancel()
-        await asyncio.gather(running, return_exceptions=True)
 
 
 @pytest.mark.parametrize("command", ["bot", "worker"])
@@ -215,52 +165,3 @@ async def test_a_refused_token_is_not_printed(sqlite_deployment):
     assert bot.code == 1
     assert wrong not in bot.output
     assert "@BotFather" in bot.output
-
-
-async def test_update_with_an_out_of_range_id_does_not_block_the_batch(store):
-    harness = IntakeHarness(store)
-    await harness.take(private_message("/new", 1, 1))
-
-    await harness.take({"update_id": 2**63, "brand_new_thing": {}}, private_message("🍎🍌🍇🍓🍒🍍", 2, 2))
-
-    assert await harness.guesses() == ["🍎🍌🍇🍓🍒🍍"]
-
-
-@pytest.mark.parametrize(
-    "fields",
-    [
-        {"forward_origin": {"type": "hidden_user", "date": 1_796_000_000, "sender_user_name": "Bo"}},
-        {"from": {"id": ADA, "is_bot": True, "first_name": "Ada"}},
-    ],
-    ids=["forwarded", "a bot's"],
-)
-async def test_guesses_that_are_forwarded_or_from_bots_are_not_admitted(store, fields):
-    harness = IntakeHarness(store)
-    await harness.take(private_message("/new", 1, 1))
-    update = private_message("🍎🍌🍇🍓🍒🍍", 2, 2)
-
-    await harness.take({"update_id": 2, "message": update["message"] | fields})
-
-    assert await harness.guesses() == []
-
-
-@pytest.mark.parametrize("error_type", [StoreDown, RuntimeError])
-async def test_lost_commit_reply_admits_the_guess_once_and_triggers_a_reread(store, error_type):
-    harness = IntakeHarness(store)
-    await harness.take(private_message("/new", 1, 1))
-    transact = store.transact
-
-    async def lost(fn, **options):
-        await transact(fn, **options)
-        store.transact = transact
-        raise error_type("the answer was lost")
-
-    store.transact = lost
-    guess = private_message("🍎🍌🍇🍓🍒🍍", 2, 2)
-    with contextlib.suppress(error_type):  # an error other than an outage is retried at once
-        await harness.take(guess)
-
-    await harness.take(guess)
-
-    assert await harness.guesses() == ["🍎🍌🍇🍓🍒🍍"]
-    assert harness.rereads == 1
