@@ -21,19 +21,7 @@ from codemojex.store import schema
 from codemojex.store.engine import StoreDown, TryAgain
 from codemojex.store.locks import lock_player
 from tests.play.makers import WRONG
-from tests.support.intake import (
-    ADA,
-    BO,
-    CY,
-    FRUIT,
-    MISS,
-    NEAR,
-    SECRET,
-    IntakeHarness,
-    chat_of,
-    person,
-    private_message,
-)
+from tests.support.intake import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, chat_of, person
 from tests.support.statements import rows, sent_by
 from tests.support.wording import has_message, message_text
 
@@ -431,8 +419,7 @@ async def test_refused_guess_is_recorded_with_its_reason(harness):
 
 @pytest.mark.parametrize("odd", [{"id": {}}, [[]], None, 7], ids=str)
 @pytest.mark.parametrize("text", ["🍌🍎🍇🍓🍒🍍", "/giveup"])
-async def test_malformed_chat_type_does_not_affect_other_updates_in_the_batch(store, odd, text):
-    harness = IntakeHarness(store)
+async def test_malformed_chat_type_does_not_affect_other_updates_in_the_batch(harness, odd, text):
     await harness.private(ADA, "/new")
     malformed, guess = harness.message(ADA, text), harness.message(ADA, "🍌🍎🍇🍓🍒🍍")
     malformed["message"]["chat"] = {"id": -5, "type": odd, "title": "Fruit"}
@@ -444,10 +431,9 @@ async def test_malformed_chat_type_does_not_affect_other_updates_in_the_batch(st
     assert parse_plain_message(malformed) is None
 
 
-async def test_update_with_an_out_of_range_id_does_not_block_the_batch(store):
-    harness = IntakeHarness(store)
-    await harness.take(private_message("/new", 1, 1))
+async def test_update_with_an_out_of_range_id_does_not_block_the_batch(harness):
+    await harness.private(ADA, "/new")
 
-    await harness.take({"update_id": 2**63, "brand_new_thing": {}}, private_message("🍎🍌🍇🍓🍒🍍", 2, 2))
+    await harness.take({"update_id": 2**63, "brand_new_thing": {}}, harness.message(ADA, NEAR))
 
-    assert await harness.guesses() == ["🍎🍌🍇🍓🍒🍍"]
+    assert await harness.guesses() == [NEAR]

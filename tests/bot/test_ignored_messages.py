@@ -1,11 +1,11 @@
-"""Edits and anonymous messages never count as moves."""
+"""Edits, forwards, and messages from bots or anonymous senders never count as moves."""
 
 from __future__ import annotations
 
 import pytest
 
 from codemojex.store import schema
-from tests.support.intake import ADA, BO, FRUIT, NEAR, SECRET, IntakeHarness, private_message
+from tests.support.intake import ADA, BO, FRUIT, NEAR, SECRET
 from tests.support.statements import rows
 from tests.support.wording import message_text
 
@@ -99,11 +99,9 @@ async def test_user_posting_as_a_channel_cannot_give_up_or_change_settings(harne
     ],
     ids=["forwarded", "a bot's"],
 )
-async def test_guesses_that_are_forwarded_or_from_bots_are_not_admitted(store, fields):
-    harness = IntakeHarness(store)
-    await harness.take(private_message("/new", 1, 1))
-    update = private_message("🍎🍌🍇🍓🍒🍍", 2, 2)
+async def test_guesses_that_are_forwarded_or_from_bots_are_not_admitted(harness, fields):
+    await harness.private(ADA, "/new")
 
-    await harness.take({"update_id": 2, "message": update["message"] | fields})
+    await harness.private(ADA, NEAR, **fields)
 
     assert await harness.guesses() == []

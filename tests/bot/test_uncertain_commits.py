@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import errno
 from contextlib import suppress
 from typing import Any
@@ -14,7 +13,7 @@ from codemojex.play.admission import updates
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import StoreDown, open_store
 from tests.support.commits import SUCCEEDS, FaultyCommits
-from tests.support.intake import ADA, NEAR, IntakeHarness, Raw, private_message
+from tests.support.intake import ADA, NEAR, IntakeHarness, Raw
 from tests.support.proxy import FaultProxy
 
 FAULTS = ("F", "L", "FFF", "LLL")
@@ -103,9 +102,11 @@ async def test_update_is_not_quarantined_when_its_handler_runs_out_of_file_descr
 
 
 @pytest.mark.parametrize("error_type", [StoreDown, RuntimeError])
-async def test_lost_commit_reply_admits_the_guess_once_and_triggers_a_reread(store, error_type):
-    harness = IntakeHarness(store)
-    await harness.take(private_message("/new", 1, 1))
+async def test_lost_commit_reply_admits_the_guess_once_and_triggers_a_reread(
+    harness: IntakeHarness, error_type: type[Exception]
+) -> None:
+    store = harness.store
+    await harness.private(ADA, "/new")
     transact = store.transact
 
     async def lost(fn, **options):
@@ -114,11 +115,11 @@ async def test_lost_commit_reply_admits_the_guess_once_and_triggers_a_reread(sto
         raise error_type("the answer was lost")
 
     store.transact = lost
-    guess = private_message("🍎🍌🍇🍓🍒🍍", 2, 2)
-    with contextlib.suppress(error_type):  # an error other than an outage is retried at once
+    guess = harness.message(ADA, NEAR)
+    with suppress(error_type):  # an error other than an outage is retried at once
         await harness.take(guess)
 
     await harness.take(guess)
 
-    assert await harness.guesses() == ["🍎🍌🍇🍓🍒🍍"]
+    assert await harness.guesses() == [NEAR]
     assert harness.rereads == 1

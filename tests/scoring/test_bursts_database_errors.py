@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
+import pytest
+
 import emq
 from codemojex.scoring.bursts import BurstLimits, Bursts
 from codemojex.scoring.guess_lanes import GuessLanes
@@ -14,7 +16,9 @@ from tests.scoring.parts import admit_guesses
 from tests.support.statements import rows
 from tests.support.waiting import running, until
 
-QUICK = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05)
+pytestmark = pytest.mark.core
+
+FAST_RETRIES = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05, mark_after_s=0.01)
 
 
 class UnavailableStore:
@@ -38,13 +42,13 @@ async def test_bursts_retry_reading_unqueued_guesses_without_a_new_guess(store, 
     items = await admit_guesses(table, 3)
 
     async with await emq.connect(valkey_url) as conn:
-        bursts = Bursts(GuessLanes(conn, queue), UnavailableStore(store, times=2), QUICK)
+        bursts = Bursts(GuessLanes(conn, queue), UnavailableStore(store, times=2), FAST_RETRIES)
 
         async def queued() -> bool:
             return all(row.enqueued_at for row in await rows(store, schema.guesses))
 
         async with running(bursts):
-            await until(queued, f"{len(items)} guesses are in the queue", within_s=5)
+            await until(queued, f"{len(items)} guesses are in the queue")
 
 
 async def test_failure_to_mark_guesses_as_enqueued_is_not_silent(store):
@@ -62,7 +66,7 @@ async def test_failure_to_mark_guesses_as_enqueued_is_not_silent(store):
         return await transact(fn, **options)
 
     store.transact = fail_once
-    bursts = Bursts(Jobs(), store)
+    bursts = Bursts(Jobs(), store, FAST_RETRIES)
     running = asyncio.create_task(bursts.run())
 
     bursts.add(items)

@@ -14,6 +14,8 @@ from tests.play.makers import ADA, BO, CY, MISS, NEAR, WRONG, open_table
 from tests.scoring.parts import high_limits, running_worker
 from tests.support.waiting import running, until
 
+pytestmark = pytest.mark.core
+
 
 @pytest.mark.parametrize("queue", ["cm", "game-2"])
 def test_shards_are_spread_evenly_over_the_cluster_slots(queue: str) -> None:

@@ -284,17 +284,3 @@ async def show_cards(harness: IntakeHarness) -> None:
         tx.execute(posts.values(message_id=90, shown_at=harness.now))
 
     await harness.store.transact(mark)
-
-
-def private_message(text: str, update_id: int, message_id: int) -> dict[str, Any]:
-    """Build an update with a private message from Ada."""
-    message: dict[str, Any] = {
-        "message_id": message_id,
-        "date": 1_796_000_000 + message_id,
-        "chat": {"id": ADA, "type": "private", "first_name": "Ada"},
-        "from": {"id": ADA, "is_bot": False, "first_name": "Ada"},
-        "text": text,
-    }
-    if text.startswith("/"):
-        message["entities"] = [{"type": "bot_command", "offset": 0, "length": len(text)}]
-    return {"update_id": update_id, "message": message}

@@ -16,7 +16,7 @@ from codemojex.store import schema
 from codemojex.store.engine import StoreDown, open_store
 from tests.play.makers import NONCE, SECRET, open_table
 from tests.support.databases import own_postgres_url  # noqa: F401  a fixture by import
-from tests.support.intake import IntakeHarness, private_message
+from tests.support.intake import ADA, IntakeHarness
 from tests.support.postgres import psycopg_url
 from tests.support.proxy import FaultProxy
 from tests.support.statements import rows
@@ -59,15 +59,16 @@ async def test_statement_timeout_does_not_quarantine_the_update(own_postgres_url
     # The connection has a statement_timeout, and another transaction locks the game's row.
     store = open_store(own_postgres_url + STATEMENT_TIMEOUT_OPTION)
     harness = IntakeHarness(store)
-    await harness.take(private_message("/new", 1, 1))
+    await harness.private(ADA, "/new")
+    guess = harness.message(ADA, SECRET)
 
     with locked(own_postgres_url, "SELECT * FROM games FOR UPDATE"), contextlib.suppress(StoreDown):
-        await harness.take(private_message("🍎🍌🍇🍓🍒🍍", 2, 2))
-    await harness.take(private_message("🍎🍌🍇🍓🍒🍍", 2, 2))  # unacknowledged, so Telegram resends it
+        await harness.take(guess)
+    await harness.take(guess)  # unacknowledged, so Telegram resends it
 
     try:
         assert await rows(store, schema.poison) == []
-        assert await harness.guesses() == ["🍎🍌🍇🍓🍒🍍"]
+        assert await harness.guesses() == [SECRET]
     finally:
         await store.aclose()
 
