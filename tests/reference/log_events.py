@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from functools import cache
 
 from tests.reference.log_advice import ADVICE
+from tests.reference.log_wordings import WORDINGS
 from tests.reference.markdown import ROOT, code, page, table
 
 INTRO = """\
@@ -16,7 +17,9 @@ Every log event has a stable key. Search and alert on the key, because messages 
 
 - The game logs the key as `event_key` and the message as `event`, with the fields listed here. Some repeating failures
   are logged only at the 1st, 2nd, 4th, 8th … occurrence.
-- emq uses the `logging` module and sets `record.event_key`. Its events appear in the game's log too."""
+- emq uses the `logging` module and sets `record.event_key`. Its events appear in the game's log too.
+  The `emq` command prints the message without the key, so search this page for a few of the message's words.
+  `…` stands for a value, such as a name, a number or an error."""
 
 LEVELS = {"debug": "debug", "info": "info", "warning": "warning", "error": "error", "exception": "error"}
 NOT_FIELDS = ("event_key", "extra", "exc_info")
@@ -87,7 +90,8 @@ def _rows(package: str) -> Iterator[tuple[str, ...]]:
     events = {call.key: call for call in log_calls(package) if call.key}
     for key, call in sorted(events.items()):
         fields = f" ({code(*call.fields)})" if call.fields else ""
-        yield code(key), call.level, call.message + fields, ADVICE.get(key, "")
+        message = " **or** ".join(WORDINGS.get(key, [call.message]))
+        yield code(key), call.level, message + fields, ADVICE.get(key, "")
 
 
 def render() -> str:
