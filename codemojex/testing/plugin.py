@@ -5,6 +5,7 @@ pytest loads it in every project that has codemojex installed, so importing it m
 
 from __future__ import annotations
 
+import sys
 import uuid
 from collections.abc import AsyncIterator, Generator, Iterator
 from pathlib import Path
@@ -44,6 +45,24 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         help="database for game tests: sqlite (default), or the URL of a PostgreSQL server whose user "
         "may create databases, like postgresql://postgres@127.0.0.1:5432/postgres",
     )
+
+
+def pytest_load_initial_conftests(parser: pytest.Parser) -> None:
+    """Give pytest-asyncio's loop scope a default, so that a flow needs no configuration file.
+
+    pytest-asyncio warns if the option is unset. "fixture-scope" names what it does in that case, so no project's tests
+    change, and a project's own setting takes precedence over a default. This hook runs after pytest-asyncio has
+    declared the option, whichever plugin was loaded first.
+    """
+    version: str = getattr(sys.modules.get("pytest_asyncio"), "__version__", "")
+    parts = version.split(".")
+    # An earlier version may refuse this value, and a later major version may have another default.
+    if parts[0] == "1" and int(parts[1]) >= 5:
+        parser.addini(
+            "asyncio_default_fixture_loop_scope",
+            "default scope of the asyncio event loop used to execute async fixtures",
+            default="fixture-scope",
+        )
 
 
 def pytest_configure(config: pytest.Config) -> None:

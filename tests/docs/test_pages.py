@@ -37,9 +37,6 @@ def test_page_examples_run_and_print_the_documented_output(page, tmp_path):
 
 @pytest.mark.slow
 def test_the_readmes_program_and_game_flow_run_as_written(tmp_path):
-    # The reader saves the flow in a checkout, where pyproject.toml sets this option.
-    (tmp_path / "pytest.ini").write_text("[pytest]\nasyncio_default_fixture_loop_scope = function")
-
     # Both programs start their own server, so nothing listens at this URL.
     Reader(tmp_path, f"unix://{tmp_path}/none").run_page((ROOT / "README.md").read_text("utf-8"))
 

@@ -44,17 +44,7 @@ def run(
     file = folder / f"test_{folder.name}.py"
     file.write_text(flows, "utf-8")
     plugins = [word for name in (*DISABLED_PLUGINS, *enabled) for word in ("-p", name)]
-    args = [
-        "-o",
-        "asyncio_mode=auto",
-        "-o",
-        "asyncio_default_fixture_loop_scope=function",
-        "--rootdir",
-        str(folder),
-        *plugins,
-        *options,
-        str(file),
-    ]
+    args = ["-o", "asyncio_mode=auto", "--rootdir", str(folder), *plugins, *options, str(file)]
     output = io.StringIO()
     environment = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_")}
     with mock.patch.dict(os.environ, environment, clear=True), redirect_stdout(output), chdir(folder):
@@ -101,8 +91,49 @@ def test_a_mismatched_event_loop_scope_fails_and_names_the_setting(tmp_path):
     assert "asyncio_default_fixture_loop_scope" in result.stdout
 
 
+LOOPS = """
+import asyncio
+import pytest
+
+@pytest.fixture(scope="module")
+async def of_the_module():
+    return asyncio.get_running_loop()
+
+@pytest.fixture
+async def of_the_test():
+    return asyncio.get_running_loop()
+
+def test_it(of_the_module, of_the_test):
+    assert (of_the_module is of_the_test) is {is_shared}
+"""
+
+
+def test_without_a_configured_loop_scope_nothing_warns_and_each_fixture_uses_its_own_scope(tmp_path, recwarn):
+    result = run(tmp_path, LOOPS.format(is_shared=False))
+
+    assert "1 passed" in result.stdout, result.stdout
+    assert [str(warning.message) for warning in recwarn] == []
+
+
+def test_a_projects_own_loop_scope_is_kept(tmp_path):
+    (tmp_path / "pytest.ini").write_text("[pytest]\nasyncio_default_fixture_loop_scope = module")
+
+    result = run(tmp_path, LOOPS.format(is_shared=True))
+
+    assert "1 passed" in result.stdout, result.stdout
+
+
+@pytest.mark.parametrize("version", ["1.4.0", "2.0.0"])
+def test_other_versions_of_pytest_asyncio_keep_their_own_default(tmp_path, monkeypatch, version):
+    monkeypatch.setattr("pytest_asyncio.__version__", version)
+
+    with pytest.warns(pytest.PytestDeprecationWarning):
+        run(tmp_path, LOOPS.format(is_shared=False))
+
+
 def test_disabling_the_plugin_removes_the_game_fixture(tmp_path):
-    result = run(tmp_path, "def test_it(game):\n    pass\n", enabled=())
+    scope = ("-o", "asyncio_default_fixture_loop_scope=function")
+    result = run(tmp_path, "def test_it(game):\n    pass\n", *scope, enabled=())
     assert "fixture 'game' not found" in result.stdout
 
 
