@@ -29,6 +29,7 @@ _INTRO = """# Benchmarks
 How fast the game answers its players, and how the emq job queue compares with others.
 `make bench` writes this page from the raw results in [results](results)."""
 
+_LOSSES = Path(__file__).with_name("losses.md.in").read_text("utf-8")
 _METHOD = Path(__file__).with_name("method.md.in").read_text("utf-8")
 
 MEASURED_APART = {
@@ -97,7 +98,7 @@ def render(records: Mapping[str, Record]) -> str:
         else section.title and blocks(section.title, "Not measured yet. Run `make bench`.")
         for name, section in _SECTIONS.items()
     )
-    return blocks(_INTRO, provenance, _summary(records), *sections, _METHOD) + "\n"
+    return blocks(_INTRO, provenance, _summary(records), *sections, _LOSSES, _METHOD) + "\n"
 
 
 def render_part(records: Mapping[str, Record]) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bench.baseline.bots import AIOGRAM, OURS
+from bench.page.crowd import POLL_SIZE
 from bench.page.markdown import blocks, format_rate, medians, table
 from bench.page.ratio import Ratio
 from bench.records import Raw
@@ -10,7 +11,6 @@ from codemojex.monitoring.monitor import FIRST_DELAY_S, HEALTHY_INTERVAL_S
 
 TITLE = "## Compared with a minimal bot"
 
-_POLL_SIZE = 100  # the most updates that getUpdates returns
 # The label, the run, the result's key and its format.
 _ROWS = (
     ("Quiet: median latency, ms", "quiet", "p50_ms", ",.0f"),
@@ -28,9 +28,7 @@ _AIOGRAM_NOTES = """
 **aiogram is tuned.** It has no limit on connections, no state storage and no filter that needs a thread. Like ours,
 it parses JSON with orjson, and collects garbage less often. Its handlers wait 1 ms, so that the next poll leaves first.
 
-**Its cost depends on the keyboard,** which each result carries, and which the simulated Telegram echoes in its reply.
-In one `py-spy` profile at the peak, encoding the message took about a fifth of its CPU time, and parsing that reply
-another fifth. The rest was divided about equally between sending HTTP requests, and parsing and handling updates.
+**Its cost depends on the keyboard,** which it encodes in each result, and parses again in Telegram's reply.
 """
 
 
@@ -57,9 +55,10 @@ def section(data: Raw) -> str:
         f"At the peak, {plan['peak_players']:,} players guess as fast as they are answered for {plan['peak_s']} s. "
         "Both bots poll. In one run with a webhook, ours answered "
         f"{format_rate(data['webhook'][OURS]['rate'])} a second.\n"
-        f"At {latency_ms} ms, Telegram delivers at most {_POLL_SIZE * 1000 / latency_ms:,.0f} updates/s, "
+        f"At {latency_ms} ms, Telegram delivers at most {POLL_SIZE * 1000 / latency_ms:,.0f} updates/s, "
         "and fewer to a bot that commits them first; "
-        "see [Throughput limits](../docs/operating/scale.md#throughput-limits).",
+        "see [Throughput limits](../docs/operating/scale.md#throughput-limits). "
+        "The ratio of the peak rates mostly reflects that ceiling. The CPU times compare the bots themselves.",
         f"The idle rows cover {plan['idle_s']} s, from {plan['settle_s']} s after the start. "
         f"Our bot checks its health {FIRST_DELAY_S:g} s after it starts, and then every {HEALTHY_INTERVAL_S:g} s.",
         _AIOGRAM_NOTES,

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from bench.crowd.subjects import DAILY_LEVEL
+from bench.crowd.visitors import THINK_S
 from bench.page import capacity, summary
 from bench.page.markdown import blocks, table
 from bench.page.summary import Headline
@@ -12,6 +14,7 @@ from bench.records import Raw
 LOAD_TITLE = "## The game with production defaults"
 SCENARIOS_TITLE = "## Rate limits and buttons"
 
+_TAPPING_S = DAILY_LEVEL.places + 1  # the emojis and ✅, at one tap a second
 _COLUMNS = ("Scenario", "Seconds", "Answered/s", "p50, ms", "p99, ms", "429 responses", "Lost")
 
 
@@ -69,6 +72,16 @@ def groups(data: Raw) -> str:
     return blocks("## A lively group", _group_activity(data["runs"]), capacity.verdict(data))
 
 
+def limited_run(runs: Sequence[Raw]) -> Raw:
+    """Return the first of the scenarios in which Telegram has a bot-wide limit on messages."""
+    return next(run for run in runs if "global-limit" in run["options"])
+
+
+def people_at_once(run: Raw) -> str:
+    """Return how many tapping people would guess at the rate that this run answered."""
+    return f"{round(run['report']['rate_in_window'] * (THINK_S + _TAPPING_S), -1):,.0f}"
+
+
 def _label(run: Raw) -> str:
     options = run["options"]
     if "global-limit" in options:
@@ -105,7 +118,9 @@ def _scenario_notes(runs: Sequence[Raw]) -> str:
         "guesses/s, so results "
         f"queue up.\nAfter the first {options['settle']} s, Telegram accepted {accepted_rates} messages/s in "
         "those two rows, "
-        f"and refused {refused_shares} of the requests.",
+        f"and refused {refused_shares} of the requests.\n"
+        f"These players type. About {people_at_once(limited_run(runs))} people would guess at the answered rate, "
+        f"if each thought for {THINK_S:g} s and tapped for {_TAPPING_S} s.",
         "**Buttons.** A guess takes one tap per symbol and one to submit; latency runs from that last tap.\n"
         f"The broadcast reached {broadcast['broadcast_delivered']:,} people during its run.",
     )

@@ -21,6 +21,9 @@ from bench.records import Raw
 Runs = Sequence[Raw]
 Column = Callable[[Runs], str]
 
+POLL_SIZE = 100
+"""The most updates that getUpdates returns."""
+
 _METHOD = f"""
 - **The system** is one process with all the roles of `codemojex up` and its production defaults, on a new database for each run. The daily always has a weekday's level. Every Bot API request takes {LATENCY_MS} ms, and Telegram enforces its per-chat limits.
   A relay adds the distance to PostgreSQL. The simulated people, Telegram and all servers share one machine, so only ratios from one run carry over to another. The bots take turns.
@@ -106,6 +109,16 @@ def people_at_once(runs: Runs) -> str:
     return f"{'over ' * any(run['ran_out_of_players'] for run in runs)}{round(people, -1):,.0f}"
 
 
+def result_s(runs: Runs) -> str:
+    """Return the median latency of a result, in seconds."""
+    return f"{median(run['result_ms']['p50'] for run in runs) / 1_000:.1f}"
+
+
+def held_rate(runs: Runs) -> str:
+    """Return the highest rate of arrivals that a search held, as the page prints it."""
+    return _at_limit("rate")(runs)
+
+
 _RESULT = {"Result p50, ms": _column("result_ms.p50"), "Result p95, ms": _column("result_ms.p95")}
 _ANSWERED = {"Guesses": _column("sent"), "Answered": _column("answered")}
 _TAP = {"Toast p50, ms": _column("tap_ms.p50")}
@@ -133,7 +146,12 @@ _PARTS: Mapping[str, tuple[str, str, Mapping[str, Column]]] = {
         f"**People at once** is calculated from it, for people who also think for {THINK_S:g} s before each guess. "
         "It is the limit, so plan for about half of it.\n"
         "The [aiogram bot](#compared-with-a-minimal-bot) answers a key with a toast, and ✅ with a message. "
-        "Our CPU time includes the servers. Each result is the median of {rounds} runs.",
+        "Our CPU time includes the servers. Each result is the median of {rounds} runs.\n\n"
+        "**Polling sets a ceiling for both bots.** "
+        f"A poll returns at most {POLL_SIZE} updates and takes {LATENCY_MS} ms, "
+        f"which allows {POLL_SIZE * 1000 / LATENCY_MS:,.0f} taps a second, or fewer if the bot commits them first. "
+        "A ratio near 1 therefore shows that both bots are near that ceiling, not that they cost the same.\n"
+        "This Telegram has no [bot-wide limit](#rate-limits-and-buttons) on messages.",
         {
             "People at once": people_at_once,
             "Tapped guesses/s": _column("guesses_per_s", ".1f"),

@@ -7,27 +7,26 @@ from collections.abc import Mapping
 from pathlib import Path
 from statistics import median
 
-from bench.baseline.bots import AIOGRAM, OURS
 from bench.crowd.subjects import CURRENT, FAR
+from bench.crowd.visitors import THINK_S
 from bench.databases import SQLITE
-from bench.page import crowd, distant, everyday, queues
+from bench.game import LATENCY_MS
+from bench.page import chat, crowd, distant, everyday, queues
 from bench.page.markdown import format_rate
-from bench.page.ratio import Ratio
 from bench.page.summary import Standing
 from bench.records import Record
+from codemojex.miniapp.push.limits import stream_capacity
+from codemojex.net.open_files import FileShares
 
 FRONT_PAGES = ("README.md", "docs/emq/README.md")
 """The first quotes the game's figures, and the second the queue's."""
 
 _PERFORMANCE_SECTION = re.compile(r"^## Performance$(.*?)(?=^## |\Z)", re.DOTALL | re.MULTILINE)
-# A figure is a ratio, a tie, or a number of at least three digits. Smaller numbers describe the setup.
-_FIGURE = re.compile(r"\d+\.\d+×|\btie(?=s?\b)|\d[\d,]+\d")
+_FIGURE = re.compile(r"\d(?:[\d,.]*\d)?")
 
 _HOSTED_ROWS = {
     "Hosted: empty `def` tasks/s": "drain",
     "Hosted: tasks that wait 10 ms and enqueue another, per second": "busy",
-    "Hosted: blocking enqueues/s": "enqueue",
-    "Hosted: idle pickup, ms": "pickup_ms",
 }
 _BULK_ROWS = {"Loopback: bulk enqueue, tasks/s": "enqueue", "Loopback: empty `async def` tasks/s": "drain"}
 _EVERYDAY_ROWS = {"Loopback: blocking enqueues/s": "enqueue", "Loopback: empty `def` tasks/s": "drain"}
@@ -40,7 +39,7 @@ def outdated(root: Path, records: Mapping[str, Record]) -> list[str]:
 
 
 def outdated_figures(page: str, records: Mapping[str, Record]) -> list[str]:
-    """Return the game's figures, unless the page's section "Performance" has exactly those, in the same order."""
+    """Return the game's figures, unless the page's section "Performance" has exactly those numbers, in order."""
     figures = _game_figures(records)
     section = "".join(_PERFORMANCE_SECTION.findall(page))
     if _FIGURE.findall(section) == _FIGURE.findall(" ".join(figures.values())):
@@ -62,31 +61,27 @@ def outdated_rows(page: str, records: Mapping[str, Record]) -> list[str]:
 
 
 def _game_figures(records: Mapping[str, Record]) -> dict[str, str]:
-    tapping, baseline = records["crowd"].data["capacity"], records["baseline"].data
-    ours = {
-        database: tapping[CURRENT][database] for database in (SQLITE, FAR) if database in tapping[CURRENT]
+    """Return the results and their conditions, in the order of the README."""
+    tapping, app = (records["crowd"].data[part][CURRENT] for part in ("capacity", "app"))
+    databases = [database for database in (SQLITE, FAR) if database in tapping]
+    limited = chat.limited_run(records["scenarios"].data["runs"])
+    return {
+        "Thinking, s": f"{THINK_S:g}",
+        "Distance to Telegram, ms": f"{LATENCY_MS}",
+        "Databases": ", ".join(databases),
+        **{f"People tapping with {name}": crowd.people_at_once(tapping[name]) for name in databases},
+        **{f"Their wait for a result with {name}, s": crowd.result_s(tapping[name]) for name in databases},
+        "Rush in the Mini App, s": f"{app[SQLITE][0]['seconds']:g}",
+        **{f"Its arrivals a second with {name}": crowd.held_rate(app[name]) for name in databases},
+        "Updates in one poll": f"{crowd.POLL_SIZE}",
+        "Bot-wide limit, messages/s": f"{limited['options']['global-limit']}",
+        "People tapping under that limit": chat.people_at_once(limited),
+        "Players of the Mini App in one process": f"{stream_capacity(FileShares().miniapp):,}",
     }
-    ratios = {
-        f"Rate of taps with {database}": Ratio.of("guesses_per_s", runs, tapping[AIOGRAM][""])
-        for database, runs in ours.items()
-    }
-    for label, part, measure in (
-        ("Rate of typed guesses", "polling", "rate"),
-        ("CPU time under a light load", "quiet", "cpu_ms_per_guess"),
-    ):
-        ratios[label] = Ratio.of(measure, baseline[part][OURS], baseline[part][AIOGRAM])
-    people = {
-        f"People tapping with {database}": crowd.people_at_once(runs) for database, runs in ours.items()
-    }
-    return people | {label: _headline(ratio, AIOGRAM) for label, ratio in ratios.items()}
 
 
 def _row(label: str, standing: Standing, measure: str) -> str:
-    value = median(run[measure] for run in standing.ours)
-    ours = f"{value:.1f}" if measure == "pickup_ms" else format_rate(value)
-    verdict = _headline(*standing.against_best(measure))
+    ours = format_rate(median(run[measure] for run in standing.ours))
+    ratio, peer = standing.against_best(measure)
+    verdict = f"a tie with {peer}" if ratio.is_tie else f"{ratio.median:.2f}× {peer}"
     return f"| {label} | {ours} | {f'**{verdict}**' if standing.loses(measure) else verdict} |"
-
-
-def _headline(ratio: Ratio, other: str) -> str:
-    return f"a tie with {other}" if ratio.is_tie else f"{ratio.median:.2f}× {other}"

@@ -97,7 +97,7 @@ def test_the_page_leads_with_the_runs_below_capacity_and_shows_overload_apart(be
     assert "| Mini App, PostgreSQL | 300 | 450 | 150 | 148 | 200 | 400 |" in summary
     assert "| PostgreSQL | 1,200 | 600 | 4,000 | 9,000 |" in rest.partition("### Overload in chats")[2]
     assert bench.measured == Counter(set(command.DEFAULT_SECTIONS) - {"release"})
-    assert "Rate of typed guesses: " in capsys.readouterr().out, "the empty front pages lack this line"
+    assert "People tapping with SQLite: " in capsys.readouterr().out, "the empty front pages lack this line"
 
 
 @pytest.mark.parametrize(

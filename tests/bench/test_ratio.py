@@ -39,9 +39,10 @@ def test_the_best_peer_has_the_best_median_not_the_best_round():
 
 def test_a_front_page_reports_a_tie_without_a_ratio():
     results = records.load(records.ROOT / "bench/results")
-    results["baseline"].data["polling"] = {
-        "codemojex": [{"rate": rate} for rate in (90, 190, 200)],
-        "aiogram": [{"rate": 100}] * 3,
-    }
+    runs = results["everyday"].data["runs"]
+    for ours, theirs, share in zip(runs["emq.App"], runs["mayu"], (0.9, 1.9, 2, 2, 2), strict=True):
+        ours["enqueue"] = share * theirs["enqueue"]
 
-    assert "Rate of typed guesses: a tie with aiogram" in readme.outdated_figures("", results)
+    [row] = [row for row in readme.outdated_rows("", results) if "blocking enqueues" in row]
+
+    assert row.endswith("| a tie with mayu |")

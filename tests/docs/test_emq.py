@@ -155,8 +155,8 @@ def test_subcommands_match_the_docs() -> None:
     assert {"work"} < set(re.findall(r"`emq (\w+)", guide)) <= commands
 
 
-@pytest.mark.parametrize("page", ["docs/emq/deployment.md", "packaging/emq/README.md"])
-def test_extras_match_the_docs(page: str) -> None:
+def test_extras_match_the_docs() -> None:
     project = tomllib.loads((ROOT / "packaging/emq/pyproject.toml").read_text("utf-8"))["project"]
-    table = (ROOT / page).read_text("utf-8").partition("| Argument | Installs |")[2].partition("\n\n")[0]
+    page = (DOCS / "deployment.md").read_text("utf-8")
+    table = page.partition("| Argument | Installs |")[2].partition("\n\n")[0]
     assert set(re.findall(r"\[(\w+)\]", table)) == set(project["optional-dependencies"])

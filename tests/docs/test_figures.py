@@ -8,32 +8,37 @@ from itertools import product
 import pytest
 
 from bench import records
-from bench.page import readme
+from bench.page import chat, queues, readme
 from bench.page.ratio import Ratio
 from bench.records import ROOT
 
 pytestmark = pytest.mark.slow
 
 EMQ_PAGE = (ROOT / "docs/emq/README.md").read_text("utf-8")
+BENCH_PAGE = (ROOT / "bench/README.md").read_text("utf-8")
+SCALE_PAGE = (ROOT / "docs/operating/scale.md").read_text("utf-8")
 RESULTS = records.load(ROOT / "bench/results")
 APP, DJANGO, OUTBOX = "emq.App", "emq's Django backend", "emq's outbox"
 DJANGOS = [DJANGO, f"{DJANGO} with its log"]
 DJANGO_PEERS, POSTGRES_PEERS = ["django-tasks-db", "django-tasks-rq"], ["PgQueuer", "procrastinate", "Oban"]
 
 # The words on emq's page, the section and measures that they rest on, and whose results must be above whose.
-COMPARISONS = [
+CLAIMS = [
     ("faster than dramatiq, huey and Celery", "distant", "drain busy", [APP], ["dramatiq", "huey", "Celery"]),
-    ("enqueues on loopback | mayu |", "everyday", "enqueue", ["mayu"], [APP]),
-    ("memory | mayu, huey |", "everyday", "mib", [APP], ["mayu", "huey"]),
-    ("pickup on loopback | mayu, huey |", "everyday", "pickup_ms", [APP], ["mayu", "huey"]),
-    ("memory | django-tasks-db, django-tasks-rq |", "everyday", "mib", [DJANGO], DJANGO_PEERS),
     ("is faster than django-tasks-db and django-tasks-rq", "everyday", "enqueue drain", DJANGOS, DJANGO_PEERS),
-    ("hosted server | dramatiq", "distant", "drain busy", ["dramatiq"], [DJANGO]),
-    ("pickup | huey, Celery |", "distant", "pickup_ms", [DJANGO], ["huey", "Celery"]),
-    ("tasks on loopback | mayu |", "everyday", "drain", ["mayu"], [APP]),
-    ("job | PgQueuer, procrastinate, Oban |", "transactions", "pickup_ms", [OUTBOX], POSTGRES_PEERS),
-    ("transaction | Oban |", "transactions", "enqueue", ["Oban"], [OUTBOX]),
-    ("backlog of committed jobs | PgQueuer |", "transactions", "drain", ["PgQueuer"], [OUTBOX]),
+]  # fmt: skip
+# Each loss has its words on emq's page, and its row among the reasons on the benchmarks' page.
+LOSSES = [
+    ("not in single blocking calls", "enqueues on loopback | mayu |", "everyday", "enqueue", ["mayu"], [APP]),
+    ("not in single blocking calls", "tasks on loopback | mayu |", "everyday", "drain", ["mayu"], [APP]),
+    ("huey start a job sooner", "loopback | mayu, huey |", "everyday", "pickup_ms", [APP], ["mayu", "huey"]),
+    ("and use less memory", "memory | mayu, huey |", "everyday", "mib", [APP], ["mayu", "huey"]),
+    ("Oban enqueues faster", "transaction | Oban |", "transactions", "enqueue", ["Oban"], [OUTBOX]),
+    ("PgQueuer drains faster", "committed jobs | PgQueuer |", "transactions", "drain", ["PgQueuer"], [OUTBOX]),
+    ("as does procrastinate", "| PgQueuer, procrastinate, Oban", "transactions", "pickup_ms", [OUTBOX], POSTGRES_PEERS),
+    ("more memory", "memory | django-tasks-db, django-tasks-rq |", "everyday", "mib", [DJANGO], DJANGO_PEERS),
+    ("dramatiq runs more tasks", "hosted server | dramatiq", "distant", "drain busy", ["dramatiq"], [DJANGO]),
+    ("Celery start one sooner", "pickup | huey, Celery |", "distant", "pickup_ms", [DJANGO], ["huey", "Celery"]),
 ]  # fmt: skip
 
 
@@ -43,14 +48,17 @@ def test_the_front_pages_quote_the_results():
 
 @pytest.mark.parametrize("database", ["SQLite", "PostgreSQL 2 ms away"])
 def test_the_manual_quotes_the_crowd_benchmark(database):
-    page = (ROOT / "bench/README.md").read_text("utf-8")
-    tapping, _, chat, long, app, *_ = re.findall(
-        rf"^\| This version \| {database} \| ([\d,.]+) ", page, re.MULTILINE
+    tapping, _, rush, long, app, *_ = re.findall(
+        rf"^\| This version \| {database} \| ([\d,.]+) ", BENCH_PAGE, re.MULTILINE
     )
 
-    assert f"| {database} | {tapping} | {chat} | {long} | {app} |" in (
-        ROOT / "docs/operating/scale.md"
-    ).read_text("utf-8")
+    assert f"| {database} | {tapping} | {rush} | {long} | {app} |" in SCALE_PAGE
+
+
+def test_the_manual_quotes_the_crowd_under_a_bot_wide_limit():
+    people = chat.people_at_once(chat.limited_run(RESULTS["scenarios"].data["runs"]))
+
+    assert f"falls to about {people}." in SCALE_PAGE
 
 
 def test_the_games_figures_are_checked_in_any_wording():
@@ -59,7 +67,7 @@ def test_the_games_figures_are_checked_in_any_wording():
     def is_accepted(quoted: list[str]) -> bool:
         return not readme.outdated_figures(f"## Performance\n\nAny {', or '.join(quoted)}.\n", RESULTS)
 
-    assert len(figures) == 6
+    assert len(figures) == 14
     assert is_accepted(figures)
     assert not is_accepted(figures[::-1])
     assert not is_accepted([*figures, "9.99×"])
@@ -68,16 +76,37 @@ def test_the_games_figures_are_checked_in_any_wording():
             assert not is_accepted([*figures[:index], wrong, *figures[index + 1 :]])
 
 
-@pytest.mark.parametrize("label", ["tasks/s | ", "pickup, ms | "])
+@pytest.mark.parametrize("label", ["tasks/s | ", "enqueues/s | "])
 def test_a_changed_figure_of_emq_is_noticed(label):
     assert readme.outdated_rows(EMQ_PAGE.replace(label, f"{label}1"), RESULTS)
 
 
-@pytest.mark.parametrize(("words", "section", "measures", "higher", "lower"), COMPARISONS)
-def test_every_round_supports_a_comparison(words, section, measures, higher, lower):
-    runs = RESULTS[section].data["runs"]
+def test_emq_leads_in_bulk_and_async_work():
+    _, tasks = queues.standings(RESULTS["queues"].data)
+
+    assert "leads in bulk and async work" in EMQ_PAGE
+    assert all(tasks.against_best(measure)[0].low > 1 for measure in ("enqueue", "drain"))
+
+
+@pytest.mark.parametrize("claim", CLAIMS, ids=lambda claim: claim[0])
+def test_every_round_supports_a_claim(claim):
+    words, *comparison = claim
 
     assert words in EMQ_PAGE
+    assert_every_round_agrees(*comparison)
+
+
+@pytest.mark.parametrize("loss", LOSSES, ids=lambda loss: loss[1])
+def test_a_loss_is_named_on_the_front_page_and_explained_in_the_benchmarks(loss):
+    words, row, *comparison = loss
+
+    assert words in EMQ_PAGE
+    assert row in BENCH_PAGE
+    assert_every_round_agrees(*comparison)
+
+
+def assert_every_round_agrees(section, measures, higher, lower):
+    runs = RESULTS[section].data["runs"]
     for measure, above, below in product(measures.split(), higher, lower):
         ratio = Ratio.of(measure, runs[above], runs[below])
         assert ratio.rounds >= 3

@@ -129,7 +129,7 @@ async def test_consistency_checkers_detect_injected_faults(real: emq.Connector, 
 
 def test_echomq_doc_lists_every_key_and_field_that_echomq_ignores() -> None:
     page = (folder().parent / "docs/contributing/emq/echomq.md").read_text()
-    table = page.split("| Keys and row fields | Purpose |")[1].split("\n\n")[0]
+    section = page.split("## Data that only emq uses")[1].split("\n## ")[0]
 
     for ours in EMQ_ONLY:
-        assert f"`{ours.removeprefix('row ')}`" in table
+        assert f"`{ours.removeprefix('row ')}`" in section
