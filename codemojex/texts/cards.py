@@ -228,7 +228,7 @@ def _hint_line(language: Language, view: CardView) -> Html:
         else language.say("card-hint-spot", symbol=symbol, position=position)
         for symbol, position in sorted(view.hints, key=lambda hint: hint.position or 0)
     ]
-    return Html(f"💡 {_SEPARATOR.join(descriptions)}" if descriptions else "")
+    return Html(symbols.HINTS_PREFIX + _SEPARATOR.join(descriptions) if descriptions else "")
 
 
 def render_guess_line(language: Language, guess: FeedLine, game: GameView) -> Html:

@@ -111,6 +111,8 @@ def theme(language: Language, theme: Theme) -> Html:
 
 DRAFT_PREFIX = "🎯"
 """The prefix of a draft's line, in every language."""
+HINTS_PREFIX = "💡 "
+"""The prefix of the line that lists a player's hints, directly above the draft."""
 
 _EMPTY_SLOT = "⬜"  # as wide as an emoji, and visible on both light and dark backgrounds
 _EMPTY_DRAFT = re.compile(rf"(?:^|\s){_EMPTY_SLOT}+$")

@@ -150,6 +150,20 @@ async def test_terminal_explains_each_result_even_if_it_equals_the_previous_one(
         assert has_message(printed.partition(guess)[2], key, **values)
 
 
+async def test_terminal_prints_each_hint_once_and_no_earlier_guess_with_it(game):
+    ada = await playing(game, "/new", WRONG, "🍎🍌🍇🍍")  # the second guess contradicts the first result
+    keys = [("a", each, each) for each in ada.chat.played.keyboard]
+    terminal = InboxReader(ada.person, Letters(keys, names={"light bulb": "💡"}))
+    list(terminal.read_new())
+
+    for _ in range(2):
+        await ada.says("/hint")
+        printed = "\n".join(render_plain(each, "edited") for each in terminal.read_new())
+
+        assert printed.count("💡") == 1
+        assert WRONG not in printed
+
+
 async def test_the_readme_transcript_matches_a_real_game(game):
     readme = (Path(__file__).parents[2] / "README.md").read_text()
     transcript = re.search(r"```text\n(🔐.*?)\n```", readme, re.DOTALL)[1]

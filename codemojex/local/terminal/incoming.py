@@ -14,7 +14,7 @@ from codemojex.local.telegram import Event, EventKind, Message, Person
 from codemojex.local.terminal.buttons import Buttons
 from codemojex.local.terminal.letters import Letters
 from codemojex.texts.marks import ROW_MARK_PATTERN
-from codemojex.texts.symbols import DRAFT_PREFIX, is_empty_draft
+from codemojex.texts.symbols import DRAFT_PREFIX, HINTS_PREFIX, is_empty_draft
 
 
 def save_file(folder: Path, name: str, content: bytes) -> Path:
@@ -166,11 +166,14 @@ class InboxReader:
 
         The lines below a new guess explain its result, so they are included even if the edit did not change them.
         So is the row that it contradicts. A row that has only lost that mark is not new.
+        The list of hints does not count as new either, because the bot announces each hint in a message of its own.
         """
         lines = new_text.split("\n")
         end = next((index for index, line in enumerate(lines) if line.startswith(DRAFT_PREFIX)), len(lines))
         unmarked_texts = (ROW_MARK_PATTERN.sub("", text) for text in (old_text, new_text))
         new_lines = {index for index in changed_lines(*unmarked_texts) if index < end}
+        if end < len(lines) and lines[end - 1].startswith(HINTS_PREFIX):
+            new_lines.discard(end - 1)
         last_guess_index = max(
             (index for index in new_lines if self._letters.is_symbol(lines[index][0])), default=end
         )
