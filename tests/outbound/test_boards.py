@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import re
+from functools import partial
 
 import pytest
 
@@ -77,6 +78,30 @@ async def test_pending_results_are_delivered_in_one_edit(harness: Harness) -> No
     assert all(symbols in edit for symbols in (NEAR, FAR, MISS))
     assert await match.delivered() == [True] * 3
     assert len({(await harness.row(ref)).message_id for ref in refs}) == 1
+
+
+@pytest.mark.parametrize("first", ["tapped", "typed"])
+async def test_a_tapped_and_a_typed_guess_are_answered_in_their_order_if_the_board_cannot_move(
+    harness: Harness, first: str
+) -> None:
+    ada, bo = await harness.person("Ada"), await harness.person("Bo")
+    # In a basic group, a player who types may not see the board. This board is too new to be sent again.
+    _, match = await group_match(harness, [ada, bo], supergroup=False)
+    async with harness.running() as notifier:
+        await deliver_now(harness, notifier, await match.refresh())
+    harness.clock.advance(3.0)
+    guesses = [partial(match.submit, NEAR, ada), partial(match.guess, FAR, bo)]
+    for guess in guesses if first == "tapped" else reversed(guesses):
+        await guess()
+    before = len(harness.tg.requests)
+
+    def methods() -> list[str]:
+        return [request.method for request in harness.tg.requests[before:] if request.method in (EDIT, SEND)]
+
+    async with harness.running():
+        await until(methods)
+
+    assert methods()[0] == (EDIT if first == "tapped" else SEND)
 
 
 def test_board_feed_has_room_for_a_full_group_of_results() -> None:

@@ -139,6 +139,18 @@ async def test_a_failed_startup_claims_nothing(work: Work, jobs: emq.Jobs) -> No
     assert log.endswith("emq: the lifespan failed during startup: ConnectionRefusedError: no database\n")
 
 
+async def test_a_failed_shutdown_is_logged_and_exits_with_code_1(work: Work, jobs: emq.Jobs) -> None:
+    await jobs.enqueue(emq.mint("JOB"), "it")
+    running = await work.start("letters:send", "--lifespan", "letters:lifespan")
+    assert [await running.line() for _ in range(2)] == [f"startup {running.process.pid}", "sent it"]
+    (work.folder / "broken").touch()
+
+    code, lines, log = await running.ended(signal.SIGTERM)
+
+    assert (code, lines) == (1, [])
+    assert "ConnectionRefusedError: no database" in log
+
+
 @pytest.mark.thorough
 @pytest.mark.slow
 async def test_signal_interrupts_worker_startup(work: Work) -> None:

@@ -78,6 +78,19 @@ async def test_a_failed_startup_claims_nothing(jobs: emq.Jobs) -> None:
     assert (await jobs.counts()).pending == 1
 
 
+async def test_run_raises_the_error_of_a_failed_shutdown(jobs: emq.Jobs) -> None:
+    @asynccontextmanager
+    async def lifespan() -> AsyncIterator[None]:
+        yield
+        raise ConnectionError("no database")
+
+    async def handle(job: emq.HeldJob) -> None: ...
+
+    worker = emq.Worker(jobs, handle, options=emq.WorkerOptions(lifespan=lifespan))
+    with pytest.raises(ConnectionError):
+        await worker.run(until_empty=True)
+
+
 async def undecorated() -> AsyncIterator[None]:
     yield
 
