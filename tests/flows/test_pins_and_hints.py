@@ -9,7 +9,6 @@ from tests.support.statements import rows
 from tests.support.wording import has_message, message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
-FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
 
 async def test_pins_fill_their_positions(game):

@@ -8,7 +8,6 @@ import pytest
 
 from tests.support.wording import has_message, message_text
 
-FAR = "🍍🍒🍓🍇🍌🍎"
 MORNING = datetime(2026, 12, 1, 9, tzinfo=UTC)
 
 

@@ -7,7 +7,6 @@ from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS
 from codemojex.texts.language import languages, native_name
 from tests.support.wording import has_message, message_text, option_name
 
-NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍍🍒🍓🍇🍌🍎"
 
 

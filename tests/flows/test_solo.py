@@ -13,7 +13,6 @@ from tests.support.wording import has_message, message_text
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
-MISS = "🥝🍑🍋🍉🍈🍐"  # 0
 
 
 @pytest.mark.core

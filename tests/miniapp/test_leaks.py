@@ -40,11 +40,6 @@ _VOLATILE = re.compile(
 )
 
 
-def visible(mode, secret, guess):
-    result = score(secret, guess)
-    return feedback(Mode(mode), result.total, result.exact, result.misplaced)
-
-
 def scores(mode, code, guess):
     """Return the part of a guess's score that the mode shows, and the parts that it hides."""
     result = score(code, guess)

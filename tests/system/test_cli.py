@@ -19,7 +19,6 @@ from codemojex.cli import main
 from tests.support.commands import run_codemojex
 from tests.system.deployment import codemojex
 
-ROOT = Path(__file__).parents[2]
 TOKEN = "7000000001:cliTestTokenOfNoBotInTheWorld000000"
 
 

@@ -15,11 +15,6 @@ from tests.emq.core.makers import Maker, ids
 from tests.emq.lanes.consistency import A, B, C, fill, find_inconsistencies
 
 
-async def one_by_one(lanes: emq.Lanes, count: int) -> list[emq.Claim]:
-    claims = [await lanes.claim() for _ in range(count)]
-    return [claim for claim in claims if claim is not None]
-
-
 @pytest.mark.parametrize("batch", [1, 2, 4, 10])
 async def test_lanes_are_served_round_robin_oldest_job_first(lanes: emq.Lanes, batch: int) -> None:
     of_a, of_b = await fill(lanes, A, 2), await fill(lanes, B, 2)

@@ -16,11 +16,9 @@ from emq.connection.frames import LazySequence, chunk_frames
 from emq.connection.resp import pack
 from emq.connection.wire import Wire
 from emq.ids import encode, is_valid, surely_valid
-from emq.keys import Keyspace
 from emq.queue.batches import EXTEND_SLICE
 from emq.scripts import script
 
-KEYS = Keyspace("a.queue-with_a.long-name")
 GROUP = emq.group("PLR", 5_000_000_101)
 LATE = "JOBAzL8n0Y58m7"  # valid, with the largest possible timestamp
 

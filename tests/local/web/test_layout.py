@@ -7,7 +7,6 @@ from playwright.async_api import expect
 
 from tests.local.web.tab import CONTRAST, DESKTOP, PHONE
 
-SECRET = "🍎🍌🍇🍓🍒🍍"
 NEAR = "🍌🍎🍇🍓🍒🍍"
 NARROW = (360, 640)
 
