@@ -45,7 +45,7 @@ export INSTALL_GOALS = $(strip $(MAKECMDGOALS) $(foreach name,PREFIX EXTRAS,$(if
 # Installation writes to stderr, so that stdout of `make play` contains only the game.
 # Python 3.11's bundled pip takes a minute to resolve dependencies, so it is upgraded first.
 $(VENV)/runs: requirements.txt pyproject.toml $(VENV)/made
-	@echo "Installing the game's dependencies (first run only) ..." >&2
+	@echo "Installing the game's dependencies (first run only, about a minute) ..." >&2
 	@$(BIN)/python -m pip install --disable-pip-version-check -q "pip>=25" >&2 || echo "Could not upgrade pip; installation will take a minute longer." >&2
 	@$(BIN)/python packaging/install.py --editable >&2
 	@touch $@
@@ -101,8 +101,8 @@ test-lowest: $(VENV)/tests previous-release ## Run the quick tests and flows on 
 	@$(UV) pip install --python build/$@ --resolution lowest-direct -r pyproject.toml --all-extras -e .
 	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) --deselect $(PINS_TEST) $(ARGS)
 
-# emq's floors are lower than the game's, so they override the pins. The tests also need the SDK that matches
-# OpenTelemetry's API, a Click that gives the oldest Typer no warnings, and the oldest asgiref that Django allows.
+# emq allows older versions than the game does, so they override the pins. The tests also need the SDK that
+# matches OpenTelemetry's API, a Click that gives the oldest Typer no warnings, and the oldest asgiref that Django allows.
 test-lowest-emq: $(VENV)/tests ## Run emq's tests on the lowest dependency versions that packaging/emq allows, in every extra.
 	@$(UV) venv --clear --python $(or $(WITH),$(BIN)/python) build/$@
 	@{ grep -o '"[a-z][][a-z-]*>=[0-9a-z.]*' packaging/emq/pyproject.toml | sed 's/"//; s/>=/==/'; echo 'opentelemetry-sdk>=1'; echo 'click>=8.3'; echo 'asgiref==3.8.1'; } \

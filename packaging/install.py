@@ -38,6 +38,8 @@ OPTIONAL = {
 # The pins include every indirect dependency; `make check-wheels` verifies that.
 WHEELS_ONLY = ("--no-deps", "--only-binary=:all:")
 
+PARTS = 4  # each part starts pip again, which takes about half a second
+
 
 def main() -> None:
     """Install or upgrade the game."""
@@ -56,12 +58,24 @@ def main() -> None:
     # With --tests, try uv first because it is several times as fast. Fall back to pip, because uv does not read pip's
     # configuration, such as the address of a mirror.
     if not (options.tests and uv_install(*WHEELS_ONLY, *requirements)):
-        install_pins(requirements, *pip_options)
+        if options.editable:
+            install_in_parts(requirements, *pip_options)
+        else:
+            install_pins(requirements, *pip_options)
     if any(metadata.distributions(name="emq", path=[sysconfig.get_path("purelib")])):
         require(pip("uninstall", "--yes", "emq"))
     game = ["--no-deps", "--no-build-isolation", *(["--editable"] if options.editable else []), str(ROOT)]
     if not (options.tests and uv_install(*game)):
+        if options.editable:
+            say("Installing the game itself ...")
         require(pip("install", *pip_options, *game))
+
+
+def install_in_parts(requirements: list[str], *pip_options: str) -> None:
+    """Install the pins in a few parts and announce each one, because pip's own output is hidden."""
+    for part in range(PARTS):
+        say(f"  part {part + 1} of {PARTS} ...")
+        install_pins(requirements[part::PARTS], *pip_options)
 
 
 def install_pins(requirements: list[str], *pip_options: str) -> None:

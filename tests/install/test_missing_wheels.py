@@ -65,6 +65,18 @@ def test_an_optional_package_without_a_wheel_is_left_out(index, capfd):
     assert "uvloop==1 has no wheel" in notice
 
 
+def test_installing_in_parts_installs_every_pin_and_reports_progress_on_stderr(index, capfd):
+    names = [f"package{number}" for number in range(installer.PARTS + 1)]
+    for name in names:
+        add_wheel(index, name)
+
+    installer.install_in_parts([f"{name}==1" for name in names])
+
+    assert installed(index) == {f"{name}-1" for name in names}
+    printed = capfd.readouterr()
+    assert (printed.out, len(printed.err.splitlines())) == ("", installer.PARTS)
+
+
 def test_a_required_package_without_a_wheel_is_built(index):
     add_source(index, "fast_idna", builds=True)
 
