@@ -130,10 +130,22 @@ def test_every_entrance_is_counted_or_listed_as_slow():
     found, slow = entrances(), {name for names in SLOW.values() for name in names}
 
     assert {"/daily post", "/start play", "key hint", "POST api/daily"} <= found
-    assert found - covered(found) == slow
+    uncounted = found - covered(found)
+    assert not uncounted - slow, (
+        f"No step counts the round trips of {sorted(uncounted - slow)}. In tests/bot/test_round_trips.py, add a "
+        "command or a button to the list in chat_visit(), and a route to the list in app_visit(). If it changes "
+        "other people's rows (Touches.OTHERS), add it to SLOW with the reason instead."
+    )
+    assert not slow - uncounted, (
+        f"Remove {sorted(slow - uncounted)} from SLOW in tests/bot/test_round_trips.py. "
+        "Each of them has a step, or no longer exists."
+    )
     assert [step for step, _ in BATCHED if step not in [*chat_visit(), *app_visit()]] == []
     for command, *arguments in (name.split() for name in slow if name.startswith("/")):
-        assert command_table().find(command[1:]).touches_with(arguments) is Touches.OTHERS
+        assert command_table().find(command[1:]).touches_with(arguments) is Touches.OTHERS, (
+            f"{command} touches no other person's rows. In tests/bot/test_round_trips.py, "
+            "move it from SLOW to the list in chat_visit()."
+        )
 
 
 class Cost(NamedTuple):

@@ -31,6 +31,7 @@ from codemojex.texts.times import KEYWORDS
 from tests.support.catalogs import nodes, referenced, variables
 
 HERE = Path(codemojex.texts.__file__).parent
+LOCALES = "codemojex/texts/locales"
 ENGLISH, RUSSIAN = language("en"), language("ru")
 NUMBERS = [*range(30), 101, 111, 112, 121, 1_000, 1_440, 10**6]
 
@@ -119,20 +120,30 @@ def collect_keys() -> KeyCollector:
 def test_every_key_in_the_code_has_an_english_message() -> None:
     keys = collect_keys().keys | COMPUTED_KEYS
     assert len(keys) > 200
-    assert keys - set(variables("en")) == set()
+    missing = sorted(keys - set(variables("en")))
+    assert not missing, f"Add the messages {missing} to a file in {LOCALES}/en/, and to each other language."
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("code", LANGUAGES)
 def test_every_message_is_used(code: str) -> None:
-    assert set(variables(code)) - collect_keys().words - COMPUTED_KEYS - referenced(code) == set()
+    unused = sorted(set(variables(code)) - collect_keys().words - COMPUTED_KEYS - referenced(code))
+    assert not unused, (
+        f"No code uses the messages {unused}. Remove them from {LOCALES}/{code}/. If the code builds their keys at "
+        "run time, add them to COMPUTED_KEYS in tests/texts/test_languages.py instead."
+    )
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("code", LANGUAGES[1:])
 def test_translation_is_complete(code: str) -> None:
     english, translation = variables("en"), variables(code)
-    assert {key: translation.get(key) for key in english} == english
+    missing = sorted(english.keys() - translation.keys())
+    assert not missing, (
+        f"Translate the messages {missing} from {LOCALES}/en/, and add each to the file of the same name in "
+        f"{LOCALES}/{code}/. A machine translation is acceptable."
+    )
+    expected = {key: sorted(names) for key, names in english.items() if translation[key] != names}
+    assert not expected, f"In {LOCALES}/{code}/, these messages must use exactly these variables: {expected}"
 
 
 @pytest.mark.parametrize("code", LANGUAGES)

@@ -20,8 +20,6 @@ from emq.app.options import TaskOptions
 from tests.emq.tasks.option_cases import AppCase, Case, DjangoCase
 from tests.emq.tasks.option_tasks import FOLDER_VARIABLE, coroutine, plain
 
-pytestmark = pytest.mark.slow
-
 KINDS = {
     "def": partial(AppCase, function=plain),
     "async def": partial(AppCase, function=coroutine),
@@ -211,6 +209,7 @@ async def run_periodic(case: Case, **options) -> datetime:
     return datetime.fromtimestamp(repeat.next_ms // 1_000, UTC)
 
 
+@pytest.mark.slow
 @pytest.mark.sampled(24)
 @pytest.mark.parametrize(
     ("kind", "way"),
@@ -228,15 +227,27 @@ async def test_an_option_has_its_effect_or_is_refused(option, kind, way, jobs, t
 
 
 def test_every_option_is_covered():
-    assert set(EFFECTS) == {field.name for field in dataclasses.fields(TaskOptions)}
+    options = {field.name for field in dataclasses.fields(TaskOptions)}
+
+    assert not options - set(EFFECTS), (
+        f"No test shows the effect of {sorted(options - set(EFFECTS))}. In tests/emq/tasks/test_task_options.py, add "
+        "an @effect function with the option's name. If Django's tasks accept it, add it to DJANGO_OPTIONS too."
+    )
+    assert not set(EFFECTS) - options, "Name each @effect function after a field of TaskOptions."
 
 
 def test_the_typed_overload_and_the_docstring_have_every_option_with_its_default():
     parameters = inspect.signature(typing.get_overloads(emq.App.task)[-1]).parameters
     defaults = {field.name: field.default for field in dataclasses.fields(TaskOptions)} | {"name": None}
 
-    assert {name: each.default for name, each in parameters.items() if name != "self"} == defaults
-    assert [name for name in defaults if f" {name}: " not in emq.App.task.__doc__] == []
+    assert {name: each.default for name, each in parameters.items() if name != "self"} == defaults, (
+        "In emq/app/application.py, give the last overload of App.task one parameter for each field of "
+        "TaskOptions, with the same default."
+    )
+    undocumented = [name for name in defaults if f" {name}: " not in emq.App.task.__doc__]
+    assert not undocumented, (
+        f"In emq/app/application.py, add {undocumented} to the Args of App.task's docstring."
+    )
 
 
 def test_the_decorator_without_an_app_names_exactly_the_options_that_it_takes():
