@@ -12,7 +12,7 @@ from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker, ids
 from tests.emq.lanes.consistency import keys_of
 
-COMPLETED, GONE, STALE = emq.Settlement.COMPLETED, emq.Settlement.GONE, emq.Settlement.STALE
+COMPLETED = emq.Settlement.COMPLETED
 
 
 async def test_completed_job_is_removed_from_every_set_and_counted(jobs: emq.Jobs, make: Maker) -> None:
