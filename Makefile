@@ -215,7 +215,7 @@ clean: ## Remove the virtual environment, caches and build output.
 bench: $(VENV)/tests ## Benchmark the game and the queue; writes bench/README.md. ARGS=--help lists the options.
 	@$(BIN)/python -m bench $(ARGS)
 
-bench-growth: $(VENV)/tests previous-release ## Measure emq with 100,000 lanes; writes bench/results/growth.md.
+bench-growth: $(VENV)/tests ## Measure emq with 100,000 lanes; writes bench/results/growth.md.
 	@$(BIN)/python -m bench.growth $(ARGS)
 
 bench-peers: $(VENV)/tests ## Install other job queues and benchmark them against emq; writes bench/results/peers.md.
