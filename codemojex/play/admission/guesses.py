@@ -120,9 +120,8 @@ class Guesses:
             id = self.mint("JOB")
             admitted_rows.append(row | {"id": id, "ordinal": ordinal, "number": number})
             results.append(Receipt(id, number, False, each.game_id, each.player_id))
-        buckets = state.buckets if self.limits.per_second > 0 else {}
         writes = [
-            partial(guess_queries.save_buckets, self.tx, buckets, self.now),
+            partial(guess_queries.save_buckets, self.tx, state.buckets, self.now),
             partial(guess_queries.insert, self.tx, admitted_rows, self.now),
             partial(guess_queries.clear_drafts, self.tx, state.draft_ids),
         ]
