@@ -123,7 +123,6 @@ class Bursts:
         self._stop = asyncio.Event()
         self._failing_since: dict[int, float] = {}
         self._refused_at = float("-inf")
-        self._wakeup.set()
 
     def add(self, items: Sequence[GuessJob]) -> None:
         """Buffer guesses whose rows are committed.
@@ -175,10 +174,11 @@ class Bursts:
             while not (self._stop.is_set() and not self._buffer.waiting):
                 await self._wakeup.wait()
                 self._wakeup.clear()
+                await self._refill()
+                # Do not await between these two loops, or a flush that crashed meanwhile would be replaced unnoticed.
                 for task in (mark_task, *flush_tasks.values()):
                     if task.done():
                         task.result()
-                await self._refill()
                 for shard in self._buffer.waiting:
                     if shard not in flush_tasks or flush_tasks[shard].done():
                         flush_tasks[shard] = self._start(self._flush(shard))
@@ -188,6 +188,7 @@ class Bursts:
             for task in (mark_task, *flush_tasks.values()):
                 task.cancel()
             await asyncio.gather(mark_task, *flush_tasks.values(), return_exceptions=True)
+            self._failing_since.clear()
 
     def _start(self, work: Coroutine[None, None, None]) -> asyncio.Task[None]:
         """Start ``work`` as a task that wakes `run` when it ends."""
@@ -209,6 +210,10 @@ class Bursts:
         """Load the guesses that did not fit in the buffer, oldest first, once the buffer is at most half full."""
         buffer, limits = self._buffer, self._limits
         while buffer.overflowed and not self._stop.is_set() and len(buffer.ids) <= limits.held // 2:
+            if (wait_s := self._refused_at + limits.longest_wait_s - time.monotonic()) > 0:
+                # The query also returns refused guesses, so a large refused backlog would be resent in a busy loop.
+                await self._pause(wait_s)
+                continue
             # The query may miss a guess that is committed while it runs. `add` buffers guesses only while `overflowed`
             # is false, so clear that flag before the query.
             buffer.overflowed = False
@@ -325,9 +330,11 @@ class Bursts:
                 try:
                     await self._mark([id for id in chunk if id not in self._buffer.scored_ids])
                 except StoreDown:
-                    # Waiting for the database is safe. At worst, an unmarked guess is enqueued again, and the queue
-                    # returns `duplicate`.
-                    await retry.pause()
+                    # It is safe to wait for the database, or to give up at a stop. At worst, an unmarked guess is
+                    # enqueued again, and the queue returns `duplicate`.
+                    if self._stop.is_set():
+                        return
+                    await retry.pause(self._stop)
                     continue
                 retry.succeeded()
                 del ids[: len(chunk)]

@@ -2,21 +2,29 @@
 
 from __future__ import annotations
 
+import asyncio
+import time
 from collections.abc import Sequence
 from contextlib import AbstractAsyncContextManager
 from datetime import datetime, timedelta
 
+import pytest
+
 import emq
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob, Limits
+from codemojex.scoring.bursts import BurstLimits
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
 from codemojex.upkeep.reconciler import Reconciler
 from tests.play.makers import ADA, T0, WRONG, Table
+from tests.support.timers import NEVER_S
 from tests.support.waiting import running
 
 LATER = T0 + timedelta(hours=1)
+FAST_RETRIES = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05, mark_after_s=0.01)
+NO_RETRIES = BurstLimits(first_wait_s=NEVER_S, longest_wait_s=NEVER_S, mark_after_s=0)
 
 
 async def admit_and_enqueue(table: Table, lanes: GuessLanes, *people: object) -> list[str]:
@@ -56,6 +64,48 @@ class UnreachableLanes(GuessLanes):
 
     async def paused(self) -> list[int]:
         raise emq.NotSent("the queue server is unreachable")
+
+
+class FakeQueue:
+    """A queue that records each burst, and accepts it unless its game is among ``unreachable_games``."""
+
+    def __init__(self, *unreachable_games: int) -> None:
+        self.unreachable_games = set(unreachable_games)
+        self.sent: list[list[str]] = []
+
+    async def enqueue_many(self, jobs: Sequence[GuessJob]) -> list[emq.Verdict]:
+        await asyncio.sleep(0)
+        self.sent.append([str(job.id) for job in jobs])
+        if jobs[0].game_id in self.unreachable_games:
+            raise emq.NotSent("the queue server is unreachable")
+        return [emq.ENQUEUED] * len(jobs)
+
+
+def fail_calls(
+    monkeypatch: pytest.MonkeyPatch, store: Store, method: str, error: Exception, times: int
+) -> list[float]:
+    """Make the next calls of a store's method raise ``error``. Return a list that receives the time of each call."""
+    original, calls = getattr(store, method), []
+
+    async def call(work, **options):
+        await asyncio.sleep(0)
+        calls.append(time.monotonic())
+        if len(calls) <= times:
+            raise error
+        return await original(work, **options)
+
+    monkeypatch.setattr(store, method, call)
+    return calls
+
+
+async def let_tasks_run() -> None:
+    """Give the other tasks enough turns to repeat any step that waits for neither a timer nor a server."""
+    for _ in range(50):
+        await asyncio.sleep(0)
+
+
+async def all_enqueued(store: Store) -> bool:
+    return not await store.read(lambda tx: enqueued.find_unqueued(tx, 1))
 
 
 async def admit_guesses(table: Table, count: int) -> list[GuessJob]:

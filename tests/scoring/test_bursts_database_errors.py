@@ -6,77 +6,56 @@ import asyncio
 
 import pytest
 
-import emq
-from codemojex.scoring.bursts import BurstLimits, Bursts
-from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.store import schema
-from codemojex.store.engine import Store, StoreDown
+from codemojex.scoring.bursts import Bursts
+from codemojex.store.engine import StoreDown
 from tests.play.makers import open_table
-from tests.scoring.parts import admit_guesses
-from tests.support.statements import rows
+from tests.scoring.parts import (
+    FAST_RETRIES,
+    NO_RETRIES,
+    FakeQueue,
+    admit_guesses,
+    all_enqueued,
+    fail_calls,
+    let_tasks_run,
+)
+from tests.support.timers import PATIENT_S
 from tests.support.waiting import running, until
 
 pytestmark = pytest.mark.core
 
-FAST_RETRIES = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05, mark_after_s=0.01)
+# `Bursts` loads the unqueued guesses with `read`, and marks them as enqueued with `transact`.
+each_step = pytest.mark.parametrize("method", ["read", "transact"])
 
 
-class UnavailableStore:
-    """A store whose first ``times`` reads fail."""
+@each_step
+async def test_a_step_is_retried_after_an_outage_without_a_new_guess(store, monkeypatch, method):
+    await admit_guesses(await open_table(store), 3)
+    jobs = FakeQueue()
+    calls = fail_calls(monkeypatch, store, method, StoreDown("away"), times=2)
 
-    def __init__(self, store: Store, times: int) -> None:
-        self._left = times
-        self._store = store
-        self.transact = store.transact
+    async with running(Bursts(jobs, store, FAST_RETRIES)):
+        await until(lambda: len(calls) > 2, "the step is tried a third time")
+        await until(lambda: all_enqueued(store), "every guess is marked as queued")
 
-    async def read(self, fn, **options):
-        if self._left:
-            self._left -= 1
-            raise StoreDown("away")
-        return await self._store.read(fn, **options)
+    assert [len(burst) for burst in jobs.sent] == [3]
 
 
-async def test_bursts_retry_reading_unqueued_guesses_without_a_new_guess(store, valkey_url, queue):
-    # Guesses are left from an earlier run, and the database is unavailable for the first reads.
-    table = await open_table(store)
-    items = await admit_guesses(table, 3)
+@each_step
+async def test_a_step_pauses_during_an_outage_and_does_not_delay_a_stop(store, monkeypatch, method):
+    await admit_guesses(await open_table(store), 1)
+    calls = fail_calls(monkeypatch, store, method, StoreDown("away"), times=1_000)
 
-    async with await emq.connect(valkey_url) as conn:
-        bursts = Bursts(GuessLanes(conn, queue), UnavailableStore(store, times=2), FAST_RETRIES)
+    async with running(Bursts(FakeQueue(), store, NO_RETRIES)):
+        await until(lambda: calls, "the step has failed")
+        await let_tasks_run()
+        assert len(calls) == 1
 
-        async def queued() -> bool:
-            return all(row.enqueued_at for row in await rows(store, schema.guesses))
-
-        async with running(bursts):
-            await until(queued, f"{len(items)} guesses are in the queue")
+    assert len(calls) <= 2
 
 
-async def test_failure_to_mark_guesses_as_enqueued_is_not_silent(store):
-    class Jobs:
-        async def enqueue_many(self, items):
-            return [emq.ENQUEUED for _ in items]
+async def test_failure_to_mark_guesses_as_enqueued_is_not_silent(store, monkeypatch):
+    await admit_guesses(await open_table(store), 3)
+    fail_calls(monkeypatch, store, "transact", RuntimeError("a statement was cancelled"), times=1)
 
-    table = await open_table(store)
-    items = await admit_guesses(table, 3)
-    transact, failures = store.transact, iter([RuntimeError("a statement was cancelled")])
-
-    async def fail_once(fn, **options):
-        for failure in failures:
-            raise failure
-        return await transact(fn, **options)
-
-    store.transact = fail_once
-    bursts = Bursts(Jobs(), store, FAST_RETRIES)
-    running = asyncio.create_task(bursts.run())
-
-    bursts.add(items)
-
-    # The guesses must be marked, or the task must fail; it must not drop them silently.
-    async def marked() -> bool:
-        return running.done() or all(row.enqueued_at for row in await rows(store, schema.guesses))
-
-    try:
-        await until(marked, "the guesses are marked as queued")
-    finally:
-        running.cancel()
-        await asyncio.gather(running, return_exceptions=True)
+    with pytest.raises(RuntimeError):
+        await asyncio.wait_for(Bursts(FakeQueue(), store, FAST_RETRIES).run(), PATIENT_S)
