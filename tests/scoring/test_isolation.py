@@ -14,11 +14,12 @@ from codemojex.scoring import worker as scoring
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store import postgres
-from codemojex.store.engine import open_store
+from codemojex.store.engine import StoreLocked, open_store
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
-from tests.play.makers import ADA, BO, FAR, MISS, NEAR, SECRET, group, open_table
+from tests.play.makers import ADA, BO, FAR, NEAR, SECRET, group, open_table
 from tests.scoring.parts import LATER, NoOpReconciler, UnreachableLanes, admit_and_enqueue
 from tests.support.postgres import psycopg_url
+from tests.support.timers import NEVER_S
 from tests.support.waiting import running, until
 
 TOO_LARGE = 2**62
@@ -44,18 +45,24 @@ async def test_id_too_large_for_a_lane_is_refused_without_failing_its_burst(valk
         assert (await conn.queue(f"{queue}.notify").admin.counts()).waiting == 2
 
 
-async def test_guess_that_cannot_be_scored_does_not_fail_its_batch(store, valkey_url, queue, monkeypatch):
+@pytest.mark.parametrize(
+    ("error", "state"), [(ValueError("a corrupt row"), "dead"), (StoreLocked("a locked row"), "scheduled")]
+)
+async def test_guess_that_cannot_be_scored_does_not_fail_its_batch(
+    store, valkey_url, queue, monkeypatch, error, state
+):
+    monkeypatch.setattr(scoring, "_LOCKED_RETRY_MS", NEVER_S * 1_000)
     table = await group(store)
     score = scores.score_guess
 
     def fail(secret, symbols):
         if list(symbols) == list(FAR):
-            raise ValueError("a corrupt row")
+            raise error
         return score(secret, symbols)
 
     monkeypatch.setattr(scores, "score_guess", fail)
     async with await emq.connect(valkey_url) as conn:
-        items = [receipt.item for receipt in await table.admit((NEAR, ADA), (FAR, BO), (MISS, ADA))]
+        items = [receipt.item for receipt in await table.admit((FAR, BO), (NEAR, ADA))]
         await GuessLanes(conn, queue).enqueue_many(items)
         worker = ScoreWorker(
             GuessLanes(conn, queue), store, lambda refs: None, emq.WorkerOptions(max_attempts=1)
@@ -68,8 +75,8 @@ async def test_guess_that_cannot_be_scored_does_not_fail_its_batch(store, valkey
         async with running(worker):
             await until(settled, "nothing waits any more")
 
-        assert [row.scored_at is not None for row in await table.guesses()] == [True, False, True]
-        assert (await conn.queue(queue).admin.counts()).dead == 1
+        assert [row.scored_at is not None for row in await table.guesses()] == [False, True]
+        assert getattr(await conn.queue(queue).admin.counts(), state) == 1
 
 
 @pytest.mark.matrix

@@ -11,6 +11,7 @@ import pytest
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import (
     AlreadyTried,
+    DayOver,
     GameOver,
     OutOfGuesses,
     Repeated,
@@ -124,6 +125,19 @@ async def test_expired_game_refuses_guesses_before_it_is_settled(store):
         await table.guess(FAR, seconds=60)
 
     assert len(await table.guesses()) == 1
+
+
+async def test_only_a_player_who_has_begun_the_daily_can_guess_just_after_midnight(store):
+    # Ada has guessed, Bo has only opened the puzzle, and Cy has done neither.
+    table = await puzzle(store)
+    await table.guess(FAR, ADA)
+    opened = schema.players.update().where(schema.players.c.id == BO.id).values(daily=T0.date().isoformat())
+    await store.transact(lambda tx: tx.execute(opened))
+    seconds = timedelta(hours=12, minutes=1).total_seconds()
+
+    assert [(await table.guess(NEAR, person, seconds=seconds)).number for person in (ADA, BO)] == [2, 1]
+    with pytest.raises(DayOver):
+        await table.guess(NEAR, CY, seconds=seconds)
 
 
 async def test_guess_beyond_the_limit_raises_out_of_guesses(store):
