@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
+from typing import Any
 
 import pytest
 
@@ -12,8 +14,16 @@ from emq.results import Counts
 from emq.scripts import script
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker, ids
+from tests.emq.lanes.consistency import A, B, fill, groups
 
 GROUP = "PRT0KHTxoFhxxo"
+
+
+async def run_claim(make: Maker, size: int, source: str, max_bytes: int = 0) -> Any:
+    """Call the script once, and return its reply."""
+    k = make.keys
+    keys, args = (k.pending, k.ring, k.active, k.base), (60_000, size, source, 0, max_bytes)
+    return await make.conn.run(script("claim"), keys, args)
 
 
 async def test_claim_returns_the_oldest_job_with_fencing_token_1_and_a_lease(
@@ -118,6 +128,50 @@ async def test_claim_promote_and_reap_scripts_reject_malformed_numbers(make: Mak
     assert await make.field(id, "attempts") == b"0"
 
 
+@pytest.mark.parametrize(("size", "max_bytes"), [(1_001, 0), (1, -1)])
+async def test_claim_script_rejects_a_limit_out_of_range(make: Maker, size: int, max_bytes: int) -> None:
+    with pytest.raises(emq.ServerRefused) as refused:
+        await run_claim(make, size, "pending", max_bytes)
+    assert refused.value.code == "EMQARG"
+
+
+async def test_claim_script_that_serves_nothing_returns_the_misses_of_both_sources(make: Maker) -> None:
+    await make.conn.command("ZADD", make.keys.pending, *(word for id in ids(3) for word in (0, id)))
+    await make.conn.command("RPUSH", make.keys.ring, A, B)
+
+    assert await run_claim(make, 1, "pending+lanes") == 5
+
+
+async def test_claim_script_reports_the_wait_for_a_lane_only_if_lanes_are_a_source(
+    make: Maker, lanes: emq.Lanes
+) -> None:
+    await fill(lanes, A, 2)
+    await lanes.rate(A, 1, per_ms=3_600_000)
+    await lanes.claim()
+
+    assert (await run_claim(make, 1, "lanes"))[0] > 1_800_000
+    assert await run_claim(make, 1, "pending") == 0
+
+
+async def test_one_mixed_claim_takes_at_most_100_jobs_from_lanes(make: Maker, lanes: emq.Lanes) -> None:
+    await fill(lanes, A, 101)
+
+    assert len(await run_claim(make, 200, "lanes+pending")) == 3 * 100
+
+
+@pytest.mark.parametrize("urgent", [0, 50])
+async def test_full_lanes_leave_room_for_a_single_pending_job_and_fill_the_rest_of_the_batch(
+    make: Maker, lanes: emq.Lanes, urgent: int
+) -> None:
+    high = emq.group("PRI", 1)
+    await lanes.enqueue_many([(group, emq.mint("JOB"), b"x") for group in [A] * 10 + [high] * urgent])
+    await make.waiting()
+
+    claims, _ = await lanes.claim_any_and_look(urgent + 10, ranks="PRI")
+
+    assert Counter(claim.group for claim in claims) == Counter({high: urgent, A: 9, None: 1})
+
+
 async def test_paused_queue_accepts_jobs_but_refuses_claims(jobs: emq.Jobs, make: Maker, queue: str) -> None:
     admin = make.conn.queue(queue).admin
     await admin.pause()
@@ -175,6 +229,17 @@ async def test_claim_leaves_a_wake_token_only_if_jobs_remain(jobs: emq.Jobs, mak
     assert await make.wakes() == 0
 
 
+async def test_last_claim_deletes_echomq_s_wake_tokens_and_keeps_emq_s_for_a_scheduled_job(
+    make: Maker, lanes: emq.Lanes
+) -> None:
+    await make.scheduled()
+    await fill(lanes, A, 1)
+
+    await lanes.claim()
+
+    assert (await make.conn.command("LLEN", make.keys.wake), await make.wakes()) == (0, 1)
+
+
 async def test_claiming_a_grouped_job_from_pending_counts_it_in_its_lane(jobs: emq.Jobs, make: Maker) -> None:
     # Another client can put a grouped job into pending instead of its lane.
     id = await make.in_lane(GROUP)
@@ -188,6 +253,21 @@ async def test_claiming_a_grouped_job_from_pending_counts_it_in_its_lane(jobs: e
     assert claim.group == GROUP
     assert await make.in_flight(GROUP) == 2
     assert await make.ring() == []
+
+
+@pytest.mark.parametrize("source", ["pending", "pending+lanes"])
+@pytest.mark.parametrize(("ring_length", "served"), [(1, 2), (250, 1)])
+async def test_one_call_takes_a_single_grouped_job_from_pending_if_the_ring_is_long(
+    make: Maker, source: str, ring_length: int, served: int
+) -> None:
+    # Each such job may cost a search of the ring.
+    for id in (await make.waiting(), await make.waiting()):
+        await make.conn.command("HSET", make.keys.job(id), "group", GROUP)
+    await make.jobs.lanes.enqueue_many([(group, emq.mint("JOB"), b"x") for group in groups(ring_length)])
+
+    await run_claim(make, 4, source)
+
+    assert await make.in_flight(GROUP) == served
 
 
 async def test_counts_reports_each_state(jobs: emq.Jobs, make: Maker, queue: str) -> None:

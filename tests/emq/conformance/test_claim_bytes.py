@@ -33,6 +33,20 @@ async def test_each_source_stays_within_the_limit_and_serves_every_job_in_order(
         assert await find_inconsistencies(jobs.conn, jobs.name) == []
 
 
+@pytest.mark.parametrize(("sizes", "max_bytes", "fit"), [([40, 60, 1], 100, 2), ([1, 1], 1, 1)])
+async def test_lanes_share_one_limit_and_may_fill_it_exactly(
+    lanes: emq.Lanes, sizes: list[int], max_bytes: int, fit: int
+) -> None:
+    names = groups(len(sizes))
+    await lanes.enqueue_many(
+        [(name, emq.mint("JOB"), b"x" * size) for name, size in zip(names, sizes, strict=True)]
+    )
+
+    claims, _ = await lanes.claim_any_and_look(20, max_bytes=max_bytes)
+
+    assert [claim.group for claim in claims] == names[:fit]
+
+
 async def test_lanes_of_large_jobs_take_turns(lanes: emq.Lanes) -> None:
     names = groups(2)
     await lanes.enqueue_many([(name, emq.mint("JOB"), b"x" * 150) for name in names for _ in range(3)])

@@ -24,20 +24,21 @@ async def test_claim_drops_and_counts_an_id_without_a_row(jobs: emq.Jobs, make: 
 
 GARBAGE: list[str | bytes] = [
     "x", "", "JOB", "JOB0KHTOWnGLu-", "JOB0KHTOWnGLuA:lock", "job0KHTOWnGLuA", "JOBAzL8n0Y58m8", "JOBzzzzzzzzzzz",
-    "JOB0KHTOWnGLu\n", "{other}:job:x", b"\xff\x00", "JOB٠KHTOWnGLu",
+    "JOB0KHTOWnGLu\n", "{other}:job:x", b"\xff\x00", "JOB٠KHTOWnGLu", "JOB0KHTOWnGLuAA", "JOBA-000000000",
 ]  # fmt: skip
+HIGHEST = ["JOBA0zzzzzzzzz", "JOBAzL8n0Y58m6", "JOBAzL8n0Y58m7"]  # valid ids at the end of the range
 
 
 async def test_claim_drops_malformed_ids_in_pending(jobs: emq.Jobs, make: Maker) -> None:
-    for garbage in GARBAGE:
-        await make.conn.command("ZADD", make.keys.pending, 0, garbage)
-    await make.conn.command("HSET", make.keys.base + "job:JOBAzL8n0Y58m8", "attempts", "0", "payload", "x")
-    await make.conn.command("SET", make.keys.base + "job:JOB0KHTOWnGLuA:lock", "1")
+    for id in (*GARBAGE, *HIGHEST):
+        row = f"{make.keys.base}job:".encode() + (id.encode() if isinstance(id, str) else id)
+        await make.conn.command("HSET", row, "attempts", "0", "payload", "x")
+        await make.conn.command("ZADD", make.keys.pending, 0, id)
     real = await make.waiting()
 
     claims = await jobs.claim_batch(100)
 
-    assert [claim.id for claim in claims] == [real]
+    assert [claim.id for claim in claims] == [real, *HIGHEST]
     assert await jobs.pending_size() == 0
     assert (await jobs.counts()).dropped == len(GARBAGE)
 
@@ -49,6 +50,7 @@ async def test_claim_drops_malformed_ids_in_pending(jobs: emq.Jobs, make: Maker)
         ("HSET", "lock", "1"),
         ("HSET", "attempts", "0"),
         ("HSET", "attempts", "x", "payload", "x"),
+        ("HSET", "attempts", "1" * 16, "payload", "x"),
         ("HSET", "payload", "x"),
     ],
     ids=str,
@@ -61,7 +63,7 @@ async def test_claim_drops_a_corrupt_row_and_returns_the_other_jobs(
     await make.conn.command(row[0], make.keys.job(broken), *row[1:])
     await make.conn.command("ZADD", make.keys.pending, 0, broken)
 
-    claims = await jobs.claim_batch(10)
+    claims = await jobs.claim_batch(2)
 
     assert [claim.id for claim in claims] == [one, three]
     assert (await jobs.counts()).dropped == 1

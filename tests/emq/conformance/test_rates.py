@@ -77,6 +77,79 @@ async def test_rate_limited_lane_waits_while_other_lanes_are_served(make: Maker,
     assert len(await lanes.claim_batch(9)) == 2
 
 
+async def test_a_lane_with_both_limits_reports_a_wait_only_when_its_rate_holds_it_back(
+    make: Maker, lanes: emq.Lanes
+) -> None:
+    await lanes.rate(A, 2, per_ms=HOUR_MS)
+    await lanes.limit(A, 1)
+    await fill(lanes, A, 2)
+    first = await lanes.claim_batch(9)
+    assert await lanes.claim_any_and_look(9) == ([], None)
+
+    await lanes.complete_many(first)
+    second = await lanes.claim_batch(9)
+    await make.in_lane(A)  # another client puts the full lane in the ring
+    assert await lanes.claim_any_and_look(9) == ([], None)
+
+    await lanes.complete_many(second)
+    claims, wait_ms = await lanes.claim_any_and_look(9)
+    assert (claims, wait_ms > HOUR_MS / 2, await make.wakes()) == ([], True, 0)
+
+    await fill(lanes, A, 1)
+    await reset_rate_usage(make, make.keys.base + "taken:" + A)
+    await make.conn.command("ZADD", make.keys.resting, 1, A)
+    assert len(await lanes.claim_batch(9)) == 1
+    assert await lanes.claim_any_and_look(9) == ([], None)
+
+
+async def test_a_lane_that_reaches_its_rate_wakes_a_worker_to_learn_the_wait(
+    make: Maker, lanes: emq.Lanes
+) -> None:
+    await lanes.rate(A, 1, per_ms=HOUR_MS)
+    await fill(lanes, A, 2)
+    await make.clear_wake_tokens()
+
+    await lanes.claim()
+
+    assert await make.wakes() == 1
+
+
+async def test_a_lane_s_wait_does_not_delay_a_job_behind_many_ids_without_rows(
+    make: Maker, lanes: emq.Lanes
+) -> None:
+    await lanes.rate(A, 1, per_ms=HOUR_MS)
+    await fill(lanes, A, 2)
+    await lanes.claim()
+    await make.conn.command("ZADD", make.keys.pending, *(word for id in ids(1_000) for word in (0, id)))
+    real = await make.waiting()
+
+    assert [claim.id for claim in await lanes.claim_any(1)] == [real]
+
+
+async def test_rate_usage_is_stored_only_for_served_jobs_and_expires_after_the_period(
+    make: Maker, lanes: emq.Lanes, admin: Admin
+) -> None:
+    usage = (make.keys.base + "taken", make.keys.base + "taken:" + A)
+    await admin.rate(5, per_ms=HOUR_MS)
+    await lanes.rate(A, 5, per_ms=HOUR_MS)
+    await make.conn.command("RPUSH", make.keys.ring, A)  # another client has emptied the lane
+    assert await lanes.claim() is None
+    assert await make.conn.command("EXISTS", *usage) == 0
+
+    await fill(lanes, A, 1)
+    await lanes.claim()
+
+    for key in usage:
+        assert HOUR_MS / 2 < await make.conn.command("PTTL", key) <= HOUR_MS * 51 / 50
+
+
+async def test_a_rate_in_an_unknown_format_is_ignored(make: Maker) -> None:
+    await make.conn.command("HSET", make.keys.meta, "rate", "1/h")
+    await make.jobs.enqueue_many(pairs(2))
+
+    assert len(await make.jobs.claim_batch(9)) == 2
+
+
 @pytest.mark.slow
 async def test_claims_never_exceed_the_rate_in_any_window(make: Maker, admin: Admin) -> None:
     await make.jobs.enqueue_many(pairs(200))

@@ -109,10 +109,10 @@ async def test_isolate_requires_the_current_lease(make: Maker) -> None:
             await make.jobs.isolate(claim.id, claim.token)
 
 
-async def reap_and_claim(make: Maker) -> emq.Claim:
+async def reap_and_claim(make: Maker, marks: bool = False) -> emq.Claim:
     await make.jobs.reap()
     await make.jobs.promote()
-    (claim,), _ = await make.jobs.lanes.claim_any_and_look(1, review=True)
+    (claim,), _ = await make.jobs.lanes.claim_any_and_look(1, review=True, marks=marks)
     return claim
 
 
@@ -129,7 +129,7 @@ async def test_expired_leases_count_as_attempts_only_after_the_job_crashes_in_is
 
     claim = await reap_and_claim(make)
     assert isinstance(claim, Suspect)
-    assert (claim.token, claim.attempt, claim.strikes) == (5, 4, 3)
+    assert (claim.token, claim.attempt, claim.strikes, claim.excused) == (5, 4, 3, 0)
 
 
 async def test_job_that_fails_in_isolation_without_crashing_is_no_longer_a_suspect(make: Maker) -> None:
@@ -139,8 +139,33 @@ async def test_job_that_fails_in_isolation_without_crashing_is_no_longer_a_suspe
 
     await make.jobs.retry(claim.id, claim.token, delay_ms=0)
 
-    claim = await reap_and_claim(make)
+    claim = await reap_and_claim(make, marks=True)
     assert (type(claim), claim.attempt) == (emq.Claim, 2)
+
+    await make.expire_lease(claim.id)
+    claim = await reap_and_claim(make, marks=True)
+    assert isinstance(claim, Suspect)
+    assert (claim.strikes, claim.excused, claim.may_have_run) == (1, 1, False)
+
+
+@pytest.mark.parametrize(
+    ("fields", "attempt", "strikes"),
+    [
+        pytest.param(("last_error", "jam", "lapses", 1), 1, 1, id="reaped by emq"),
+        pytest.param(("last_error", "jam", "stalled", 1), 1, 1, id="swept by EchoMQ"),
+        pytest.param(("last_error", "jam", "isolated", 1), 2, 1, id="ran alone"),
+        pytest.param(("uncounted", 1), 1, 0, id="already uncounted"),
+        pytest.param(("uncounted", 1, "lapses", 1), 1, 1, id="already uncounted and reaped"),
+    ],
+)
+async def test_the_row_tells_whether_an_unsettled_claim_expired(
+    make: Maker, fields: tuple[str | int, ...], attempt: int, strikes: int
+) -> None:
+    await make.conn.command("HSET", make.keys.job(await make.waiting()), "attempts", 1, *fields)
+
+    claim = await reap_and_claim(make)
+
+    assert (claim.attempt, getattr(claim, "strikes", 0)) == (attempt, strikes)
 
 
 async def test_claim_without_crash_review_counts_an_expired_lease_as_an_attempt(make: Maker) -> None:
