@@ -7,6 +7,7 @@ import random
 import pytest
 
 import emq
+from emq.keys import Keyspace
 from tests.emq.lanes.consistency import find_inconsistencies, groups
 
 
@@ -56,3 +57,15 @@ async def test_lanes_of_large_jobs_take_turns(lanes: emq.Lanes) -> None:
     ]
 
     assert served == names * 3
+
+
+async def test_a_job_that_does_not_fit_after_an_id_without_a_row_stays_pending(
+    jobs: emq.Queue, keys: Keyspace
+) -> None:
+    first, ghost, second = emq.mint_many("JOB", 3)
+    await jobs.enqueue_many([(first, b"x" * 60), (second, b"x" * 60)])
+    await jobs.conn.command("ZADD", keys.pending, 0, ghost)
+
+    for id in (first, second):
+        claims, _ = await jobs.lanes.claim_any_and_look(2, max_bytes=100)
+        assert [claim.id for claim in claims] == [id]
