@@ -42,6 +42,20 @@ async def test_cancel_removes_an_unfinished_job_and_keeps_its_id_reserved(
         await jobs.result(id)
 
 
+async def test_a_cancelled_job_frees_exactly_one_place_in_its_lane_when_its_handler_ends(
+    jobs: emq.Queue,
+) -> None:
+    await fill(jobs.lanes, A, 4)
+    await jobs.lanes.limit(A, 2)
+    (cancelled, _), _ = await jobs.lanes.claim_any_and_look(4, vacates=True)
+    await jobs.cancel(cancelled.id)
+    assert await jobs.lanes.claim_batch(4) == []
+
+    await jobs.vacate([(cancelled.id, cancelled.token, A)])
+
+    assert len(await jobs.lanes.claim_batch(4)) == 1
+
+
 async def test_cancel_refuses_a_finished_or_unknown_job(jobs: emq.Queue, make: Maker) -> None:
     done, dead = await make.gone(), await make.dead()
 

@@ -76,6 +76,7 @@ async def test_debounced_job_needs_no_promotion_however_its_predecessor_ends(
             await end(old)
 
             assert (await make.ring(), await make.members(make.keys.schedule)) == ([A], [])
+            assert await make.field(id, "state") == b"pending"
             assert await lanes.claim() == emq.Claim(id, b"new", 1, A)
             await jobs.complete(id, 1)
     assert await find_inconsistencies(jobs.conn, jobs.name) == []
@@ -91,6 +92,20 @@ async def test_drain_removes_both_the_debounced_job_and_its_predecessor(
     await jobs.admin.drain(scheduled=True)
 
     assert await make.members(make.keys.pending) == await make.members(make.keys.schedule) == []
+
+
+async def test_debounced_job_is_due_at_once_when_its_predecessor_is_drained(
+    jobs: emq.Queue, make: Maker, old: emq.Claim
+) -> None:
+    _, new = await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    await jobs.retry(old.id, old.token, delay_ms=0)
+    assert await jobs.promote() == 1
+    await make.clear_wake_tokens()
+
+    await jobs.admin.drain()
+
+    assert await make.wakes() == 1
+    assert [claim.id for claim in await ready(jobs)] == [new]
 
 
 async def test_debounced_job_waits_for_the_retries_of_its_predecessor(
@@ -143,6 +158,33 @@ async def test_debounced_job_is_rechecked_in_case_another_client_ends_its_predec
     await jobs.conn.command("ZADD", keys.schedule, 1, new)
 
     assert [claim.id for claim in await ready(jobs)] == [new]
+
+
+async def test_debounced_job_that_another_client_promoted_early_runs_once(
+    jobs: emq.Queue, make: Maker, old: emq.Claim
+) -> None:
+    _, new = await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    await jobs.conn.command("ZREM", make.keys.schedule, new)
+    await jobs.conn.command("ZADD", make.keys.pending, 0, new)
+    assert [claim.id for claim in await ready(jobs)] == [new]
+
+    await jobs.complete(old.id, old.token)
+
+    assert await ready(jobs) == []
+
+
+async def test_a_requeued_predecessor_does_not_shorten_the_retry_delay_of_a_debounced_job(
+    jobs: emq.Queue, old: emq.Claim
+) -> None:
+    await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    await jobs.retry(old.id, old.token, max_attempts=1)
+    (new,) = await ready(jobs)
+    await jobs.retry(new.id, new.token, delay_ms=600_000)
+    await jobs.dead_letters.requeue(old.id)
+
+    await jobs.complete_many(await ready(jobs))
+
+    assert await ready(jobs) == []
 
 
 async def test_a_folded_id_follows_the_job_that_runs_its_payload(jobs: emq.Queue) -> None:

@@ -253,18 +253,21 @@ async def test_schedule_script_rejects_a_malformed_time(conn: emq.Connector, key
 
 
 async def test_enqueue_and_schedule_scripts_reject_non_job_ids(conn: emq.Connector, keys: Keyspace) -> None:
-    id = "ORD0KHTOWnGLuA"
+    id, good = "ORD0KHTOWnGLuA", emq.mint("JOB")
 
-    (verdict,) = await conn.run(script("enqueue"), (keys.pending, keys.base), (id, b""))
+    (alone,) = await conn.run(script("enqueue"), (keys.pending, keys.base), (id, b""))
+    in_burst, added = await conn.run(script("enqueue"), (keys.pending, keys.base), (id, b"", good, b""))
     with pytest.raises(WrongKind):
         await conn.run(script("schedule"), (keys.job(id), keys.schedule), (id, b"", "", "in", "5"))
 
-    assert verdict.code == "EMQKIND"
-    assert await conn.command("EXISTS", keys.job(id), keys.pending, keys.schedule) == 0
+    assert (alone.code, in_burst.code, added) == ("EMQKIND", "EMQKIND", 1)
+    assert await conn.command("EXISTS", keys.job(id), keys.schedule) == 0
+    assert await conn.command("ZRANGE", keys.pending, 0, -1) == [good.encode()]
 
 
-async def test_only_the_first_waiting_job_adds_a_wake_token(jobs: emq.Jobs, make: Maker) -> None:
-    await make.waiting()
+@pytest.mark.parametrize("copies", [1, 2])
+async def test_only_the_first_waiting_job_adds_a_wake_token(jobs: emq.Jobs, make: Maker, copies: int) -> None:
+    await jobs.enqueue_many(pairs(1) * copies)
     assert await make.wakes() == 1
 
     await make.clear_wake_tokens()

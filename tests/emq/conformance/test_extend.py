@@ -114,21 +114,21 @@ async def test_extend_locks_reads_the_clock_once_for_two_calls(
     assert await make.conn.command("ZCOUNT", make.keys.active, deadline_ms, deadline_ms) == count
 
 
-async def test_extend_locks_script_handles_5000_leases_without_a_stack_overflow(
-    jobs: emq.Jobs, make: Maker
-) -> None:
-    many = ids(5_000)
+async def test_extend_locks_script_takes_more_leases_than_lua_can_unpack(jobs: emq.Jobs, make: Maker) -> None:
+    # emq's client sends small calls, but other clients may not. Lua unpacks about 8,000 values, so the script works in
+    # slices of 1,000 leases. The leases that fail are at the edges of those slices.
+    many, k = ids(8_100), make.keys
     await jobs.enqueue_many([(id, b"") for id in many])
-    await jobs.claim_batch(5_000)
-    words = [word for id in many for word in (id, "1")]
+    await make.conn.command("ZUNIONSTORE", k.active, 1, k.pending)
+    reaped, stale = [many[0], many[1_000], many[1_999]], [many[999], many[2_000], many[8_000], many[-1]]
+    await make.conn.command("ZREM", k.active, *reaped)
+    words = [word for id in many for word in (id, "7" if id in stale else "0")]
 
-    failed = await make.conn.run(
-        script("extend_locks"), (make.keys.active, make.keys.base), ("600000", *words)
-    )
+    failed = await make.conn.run(script("extend_locks"), (k.active, k.base), ("600000@1000", *words))
 
-    assert failed == []
-    first = await make.score(make.keys.active, many[0])
-    assert first == await make.score(make.keys.active, many[-1])
+    assert [id.decode() for id in failed] == sorted(reaped + stale)
+    assert await make.conn.command("ZCOUNT", k.active, 601_000, 601_000) == len(many) - len(failed)
+    assert await make.conn.command("ZRANGEBYSCORE", k.active, 0, 0) == [id.encode() for id in stale]
 
 
 @sends_nothing
@@ -145,6 +145,19 @@ async def test_job_key_of_the_wrong_type_fails_only_its_own_extension(jobs: emq.
     assert await jobs.extend_locks([(broken, 1), (live.id, 1)], 600_000) == [broken]
     with pytest.raises(emq.ServerRefused) as refused:
         await jobs.extend_lock(broken, 1, 600_000)
+    assert refused.value.code == "WRONGTYPE"
+
+
+@pytest.mark.parametrize("broken", ["row", "active"])
+async def test_extend_locks_script_refuses_the_whole_call_for_a_key_of_the_wrong_type(
+    make: Maker, broken: str
+) -> None:
+    live, other, k = await make.active(), await make.active(), make.keys
+    await make.conn.command("SET", k.job(other.id) if broken == "row" else k.active, "x")
+
+    with pytest.raises(emq.ServerRefused) as refused:
+        await make.conn.run(script("extend_locks"), (k.active, k.base), ("600000", live.id, 1, other.id, 1))
+
     assert refused.value.code == "WRONGTYPE"
 
 
@@ -189,19 +202,21 @@ async def test_extend_scripts_reject_a_malformed_lease(make: Maker, lease: str) 
     assert await make.score(k.active, claim.id) == old_deadline
 
 
-async def test_extend_locks_script_rejects_malformed_keys_and_arguments(make: Maker) -> None:
+async def test_extend_scripts_reject_malformed_keys_and_arguments(make: Maker) -> None:
     claim = await make.active()
     k = make.keys
     old_deadline = await make.score(k.active, claim.id)
 
-    for keys, args in (
-        ((k.active, k.base), ("600000", claim.id)),
-        ((k.active, k.base), ("600000", claim.id, "1", claim.id)),
-        ((k.pending, k.base), ("600000", claim.id, "1")),
-        ((k.active, k.base, k.meta), ("600000", claim.id, "1")),
+    for verb, keys, args in (
+        ("extend_locks", (k.active, k.base), ("600000", claim.id)),
+        ("extend_locks", (k.active, k.base), ("600000", claim.id, "1", claim.id)),
+        ("extend_locks", (k.pending, k.base), ("600000", claim.id, "1")),
+        ("extend_locks", (k.active, k.base, k.meta), ("600000", claim.id, "1")),
+        ("extend_lock", (k.active, k.job(ids(1)[0])), (claim.id, "1", "600000")),
+        ("extend_lock", (k.active, k.job(claim.id), k.meta), (claim.id, "1", "600000")),
     ):
         with pytest.raises(emq.ServerRefused) as refused:
-            await make.conn.run(script("extend_locks"), keys, args)
+            await make.conn.run(script(verb), keys, args)
         assert refused.value.code == "EMQARG"
 
     assert await make.score(k.active, claim.id) == old_deadline
@@ -215,6 +230,9 @@ async def test_fencing_token_is_compared_as_a_string(make: Maker) -> None:
         assert await make.conn.run(
             script("extend_locks"), (k.active, k.base), ("600000", claim.id, token)
         ) == [claim.id.encode()]
+    assert (
+        await make.conn.run(script("extend_lock"), (k.active, k.job(claim.id)), (claim.id, "1", 5_000)) == 1
+    )
 
 
 async def test_lease_of_a_lane_job_can_be_extended(jobs: emq.Jobs, make: Maker) -> None:

@@ -57,6 +57,19 @@ async def test_cancelling_a_step_fails_the_later_steps(here: emq.Queue, where: e
     assert all(charge[0] in letter.reason and letter.reason.endswith("cancelled") for letter in letters)
 
 
+async def test_resending_a_flow_does_not_restart_a_cancelled_step_whose_id_is_free_again(
+    conn: emq.Connector, queue: str
+) -> None:
+    here, charge = conn.queue(queue, remember_ms=0), job()
+    flow = emq.Flow(job(), [charge])
+    await here.flows.enqueue(flow)
+    await here.cancel(charge[0])
+
+    assert await here.flows.enqueue(flow) is emq.DUPLICATE
+
+    assert await process_all(here) == {}
+
+
 @pytest.mark.parametrize("on_death", ["ignore", "remove"])
 async def test_a_parent_runs_without_a_cancelled_optional_child(
     here: emq.Queue, where: emq.Queue, on_death: OnDeath
@@ -102,6 +115,21 @@ async def test_deleting_a_dead_child_fails_a_requeued_parent_in_its_queue(here: 
     await delete_dead(here, charge[0], how)
 
     assert await here.admin.state(ship[0]) is State.DEAD
+
+
+@pytest.mark.parametrize(("padding", "named"), [(100, 3), pytest.param(9 << 20, 2, marks=pytest.mark.slow)])
+async def test_a_purge_names_the_tasks_of_lost_children_until_it_has_read_too_much(
+    here: emq.Queue, padding: int, named: int
+) -> None:
+    for parent in (job(), job(), job()):
+        await here.flows.enqueue(emq.Flow(parent, [job('{"task":"export"}' + " " * padding)]))
+        await die(here)
+        await here.dead_letters.requeue(parent[0])
+
+    await here.dead_letters.purge(before=datetime.now(UTC) + timedelta(days=1))
+
+    reasons = [letter.reason for letter in await here.dead_letters.browse()]
+    assert (len(reasons), sum("export" in reason for reason in reasons)) == (3, named)
 
 
 async def test_child_error_ending_in_a_nul_byte_leaves_the_parent_requeueable(
@@ -283,7 +311,10 @@ async def test_recount_stops_a_parent_from_waiting_for_a_missing_child(
     here: emq.Queue, on_death: OnDeath
 ) -> None:
     parent, child = job(), job()
-    await here.flows.enqueue(emq.Flow(parent, [emq.Child(child, on_death=on_death)]))
+    # A recount checks only a few children of each parent, so the completed ones must not hide the missing one.
+    done = [job() for _ in range(40)]
+    await here.flows.enqueue(emq.Flow(parent, [*done, emq.Child(child, on_death=on_death)]))
+    await here.complete_many([claim for claim in await here.claim_batch(99) if claim.id != child[0]])
     assert await here.lanes.recount() == 0
     await here.conn.command("DEL", Keyspace(here.name).job(child[0]))
 

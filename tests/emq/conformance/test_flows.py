@@ -36,9 +36,10 @@ async def test_parent_waits_for_all_children_and_reads_their_results(here: emq.Q
     assert (claim.id, claim.payload) == (parent[0], b"sum")
     assert await here.flows.children(claim.id) == Children({one[0]: b"one", two[0]: b""}, {})
 
-    # Only expiring keys remain after completion.
+    # Only expiring keys remain after completion, and the counter of children is not among them.
     await here.complete(claim.id, claim.token)
     assert await keys_of(here.conn, here.name) == ["metrics:completed"]
+    assert await here.conn.command("EXISTS", f"emq:{{{here.name}}}:job:{claim.id}:dependencies") == 0
 
 
 async def test_flow_jobs_are_enqueued_in_the_lane_of_their_group(here: emq.Queue, there: emq.Queue) -> None:
@@ -158,6 +159,16 @@ async def test_child_on_death_policy_decides_the_outcome_of_the_parent(here: emq
             assert claim.id == flow.job[0]
             expected = {child: "boom"} if flow is ignore else {}
             assert await here.flows.children(claim.id) == Children({}, expected)
+
+
+async def test_an_ignored_child_that_dies_twice_counts_once(here: emq.Queue) -> None:
+    parent, ignored = job(), job()
+    await here.flows.enqueue(emq.Flow(parent, [emq.Child(ignored, on_death="ignore"), job()]))
+    await here.dead_letters.requeue(await die(here))
+
+    assert await die(here) == ignored[0]
+
+    assert await here.admin.state(parent[0]) is State.AWAITING_CHILDREN
 
 
 async def test_requeued_parent_waits_again_for_its_requeued_child(
@@ -352,14 +363,15 @@ async def test_child_completion_interrupted_by_an_acl_error_counts_once(
             parent = job("p")
             children = [emq.Child(job(), queue=where.name) for _ in range(2)]
             await here.flows.enqueue(emq.Flow(parent, children, group=group))
-            claims = await where.lanes.claim_any(2)
 
             # A restricted user tries first, and an unrestricted one finishes.
             async with await login(own_real_server, without) as restricted:
-                await restricted.queue(where.name).complete_many(claims)
-                with contextlib.suppress(emq.EmqError):
-                    await restricted.queue(where.name).flows.deliver()
-            await where.complete_many(claims)
+                for claim in await where.lanes.claim_any(2):
+                    assert await here.admin.state(parent[0]) is State.AWAITING_CHILDREN
+                    await restricted.queue(where.name).complete_many([claim])
+                    with contextlib.suppress(emq.EmqError):
+                        await restricted.queue(where.name).flows.deliver()
+                    await where.complete_many([claim])
 
             assert await process_all(where, here) == {parent[0]: 1}, (without, across, group)
 

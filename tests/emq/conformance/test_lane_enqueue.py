@@ -54,6 +54,17 @@ async def test_burst_across_lanes_returns_a_verdict_per_item(lanes: emq.Lanes, m
     assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
+@pytest.mark.core
+async def test_id_repeated_within_a_burst_is_enqueued_once_in_its_first_lane(lanes: emq.Lanes) -> None:
+    one, other = ids(2)
+
+    verdicts = await lanes.enqueue_many([(A, one, "1"), (A, other, "2"), (A, one, "3"), (B, one, "4")])
+
+    assert as_strings(verdicts) == ["enqueued", "enqueued", "duplicate", "duplicate"]
+    assert await lanes.depths() == {A: 2}
+    assert await lanes.claim() == emq.Claim(one, b"1", 1, A)
+
+
 @sends_nothing
 @pytest.mark.parametrize(
     "group", ["", "PLR", "plr0KHTOWnGLuA", "PLRAzL8n0Y58m8", "PLR0KHTOWnGLuA\n", None, 7]

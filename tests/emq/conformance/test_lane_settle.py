@@ -53,6 +53,25 @@ async def test_complete_many_reopens_a_lane_that_was_at_its_limit(lanes: emq.Lan
     assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
+@pytest.mark.parametrize("how", ["complete", "reap"])
+async def test_a_lane_that_was_at_its_limit_rejoins_a_ring_that_is_too_long_to_search(
+    lanes: emq.Lanes, make: Maker, how: str
+) -> None:
+    await fill(lanes, A, 3)
+    await lanes.limit(A, 2)
+    held = await lanes.claim_batch(3)
+    others = [emq.group("ACC", number) for number in range(250)]
+    await make.conn.command("RPUSH", make.keys.ring, *others)
+
+    if how == "complete":
+        await lanes.complete_many(held)
+    else:
+        await make.expire_lease(held[0].id)
+        await lanes.reap()
+
+    assert await make.ring() == [*others, A]
+
+
 async def test_delayed_job_is_reclaimed_with_the_same_attempt_number_and_a_new_token(
     lanes: emq.Lanes, make: Maker
 ) -> None:

@@ -10,8 +10,10 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from emq.queue.views import State
+from emq.scripts import script
 from tests.emq.conformance.steps import login
 from tests.emq.core.makers import Maker, ids
+from tests.emq.flows import job, process_all
 from tests.support.servers import ServerProcess
 
 GROUP = "PRT0KHTxoFhxxo"
@@ -72,6 +74,35 @@ async def test_claim_refused_by_an_acl_loses_no_job(
 
         counts = await jobs.counts()
         assert counts.pending + counts.active == 5
+
+
+@pytest.mark.slow
+async def test_extend_scripts_report_an_acl_error_as_noperm(
+    own_real_server: ServerProcess, queue: str
+) -> None:
+    async with await emq.connect(own_real_server.url) as conn:
+        claim, k = await Maker(conn, queue).active(), Keyspace(queue)
+    own_real_server.command("ACL", "SETUSER", "default", "-zadd")
+
+    for verb, *words in (
+        ("extend_lock", k.job(claim.id), claim.id, claim.token, 5_000),
+        ("extend_locks", k.base, 5_000, claim.id, claim.token),
+    ):
+        reply = own_real_server.command("EVAL", script(verb).text, 2, k.active, *words)
+        assert reply.startswith(b"-NOPERM ")
+
+
+@pytest.mark.slow
+async def test_completion_leaves_no_record_that_it_may_not_expire(
+    own_real_server: ServerProcess, queue: str
+) -> None:
+    async with await login(own_real_server, "-pexpire") as restricted:
+        jobs = restricted.queue(queue)
+        await jobs.flows.enqueue(emq.Flow(job(), [job()]))
+
+        assert len(await process_all(jobs)) == 2
+
+        assert await restricted.command("KEYS", Keyspace(queue).base + "job:*") == []
 
 
 async def test_corrupt_lane_limit_loses_no_job(conn: emq.Connector, jobs: emq.Jobs, keys: Keyspace) -> None:

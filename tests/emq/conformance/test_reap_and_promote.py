@@ -7,7 +7,9 @@ import asyncio
 import pytest
 
 import emq
+from emq.scripts import script
 from tests.emq.core.makers import Maker, ids
+from tests.emq.lanes.consistency import A, find_inconsistencies
 from tests.support.waiting import until
 
 
@@ -117,6 +119,40 @@ async def test_reap_ignores_a_settled_job_that_another_client_put_back_into_acti
 
     assert await jobs.counts() == counts
     assert await make.field(claim.id, "lapses") == stalled
+
+
+async def test_reap_requeues_a_job_whose_row_says_pending_but_which_is_only_in_active(
+    lanes: emq.Lanes, make: Maker
+) -> None:
+    await lanes.enqueue(A, emq.mint("JOB"), b"")
+    for claim in (await make.active(), await lanes.claim()):
+        await make.conn.command("HSET", make.keys.job(claim.id), "state", "pending")
+        await make.expire_lease(claim.id)
+
+    assert await lanes.reap() == 2
+
+    assert await find_inconsistencies(make.conn, lanes.name) == []
+
+
+async def test_reap_scripts_take_a_limit_of_up_to_1000_and_report_what_they_did(make: Maker) -> None:
+    k = make.keys
+
+    async def reap(limit: int) -> list[int]:
+        return await make.conn.run(script("reap"), (k.active, k.pending, k.base), (limit,))
+
+    async def reap_lane(limit: int) -> list[int]:
+        return await make.conn.run(script("lane_reap"), (k.active, k.lane(A), k.base), (A, 0, limit))
+
+    assert await reap(1_000) == [0, 0]
+    for id in ((await make.active()).id, (await make.lane_active(A)).id, *ids(2)):
+        await make.expire_lease(id)
+
+    for call in (reap, reap_lane):
+        with pytest.raises(emq.ServerRefused) as refused:
+            await call(1_001)
+        assert refused.value.code == "EMQARG"
+    assert await reap_lane(1_000) == [1, 4]  # moved, examined
+    assert await reap(1_000) == [1, 2]  # moved, dropped
 
 
 @pytest.mark.parametrize("verb", ["reap", "promote"])

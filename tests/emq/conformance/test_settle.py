@@ -35,6 +35,12 @@ async def test_settling_a_completed_job_raises_gone(jobs: emq.Jobs, make: Maker)
     assert (await jobs.counts()).completed == 1
 
 
+async def test_a_late_completion_does_not_bring_back_a_deleted_queue(jobs: emq.Jobs, make: Maker) -> None:
+    assert await jobs.complete_many([(emq.mint("JOB"), 1)]) == [emq.Settlement.GONE]
+
+    assert await keys_of(make.conn, jobs.name) == []
+
+
 @pytest.mark.core
 async def test_stale_token_cannot_settle_a_job(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.stale()
@@ -57,9 +63,14 @@ async def test_holder_can_still_settle_a_reaped_job_that_is_pending(jobs: emq.Jo
     assert await jobs.counts() == Counts(0, 0, 1, 0, completed=1)
 
 
+@pytest.mark.parametrize("settled_by", ["emq", "echomq"])
 @pytest.mark.parametrize("state", ["scheduled", "dead"])
-async def test_settling_a_scheduled_or_dead_job_raises_stale(jobs: emq.Jobs, make: Maker, state: str) -> None:
+async def test_settling_a_scheduled_or_dead_job_raises_stale(
+    jobs: emq.Jobs, make: Maker, state: str, settled_by: str
+) -> None:
     claim: emq.Claim = await getattr(make, state)()
+    if settled_by == "echomq":  # which does not record that the token was used
+        await make.conn.command("HDEL", make.keys.job(claim.id), "spent")
     counts = await jobs.counts()
 
     for settling in (jobs.complete(claim.id, claim.token), jobs.retry(claim.id, claim.token)):
@@ -166,6 +177,17 @@ async def test_retry_script_rejects_malformed_numbers(make: Maker, text: str) ->
         assert refused.value.code == "EMQARG"
 
     assert await make.score(k.active, claim.id) is not None
+
+
+async def test_complete_script_rejects_a_malformed_lifetime(make: Maker) -> None:
+    claim, k = await make.active(), make.keys
+
+    for lifetime in ("", "-1", "1e3", "5 x"):
+        with pytest.raises(emq.ServerRefused) as refused:
+            await make.conn.run(script("complete"), (k.active, k.base), (lifetime, claim.id, claim.token))
+        assert refused.value.code == "EMQARG"
+
+    assert await make.members(k.active) == [claim.id]
 
 
 @sends_nothing

@@ -53,6 +53,18 @@ async def test_a_flow_that_echomq_adds_after_its_completion_does_not_expire(
     assert list(await process_all(shared)) == [children[1], parent]
 
 
+async def test_a_completed_parent_is_not_counted_as_waiting_if_echomq_completed_its_child(
+    here: emq.Queue, echomq: EchoMQ
+) -> None:
+    parent = job()
+    await here.flows.enqueue(emq.Flow(parent, [job()]))
+    await echomq.complete((await claimed(here)).id, "x")
+
+    assert await process_all(here) == {parent[0]: 1}
+
+    assert (await here.counts()).parents == 0
+
+
 @pytest.mark.parametrize("remember_ms", [0, 300_000])
 async def test_a_signal_delivered_twice_does_not_revive_a_completed_parent(
     conn: emq.Connector, queue: str, there: emq.Queue, remember_ms: int
@@ -71,11 +83,11 @@ async def test_a_signal_delivered_twice_does_not_revive_a_completed_parent(
     assert await conn.command("PTTL", Keyspace(queue).heard(parent[0], "processed")) > 0
 
 
-@pytest.mark.parametrize("how", ["cancel", "remove", "remove dead"])
+@pytest.mark.parametrize(("how", "count"), [("cancel", 2), ("remove", 1), ("remove", 2), ("remove dead", 2)])
 async def test_a_child_completed_by_echomq_does_not_revive_a_deleted_parent(
-    here: emq.Queue, echomq: EchoMQ, how: str
+    here: emq.Queue, echomq: EchoMQ, how: str, count: int
 ) -> None:
-    parent, children = job()[0], [job()[0], job()[0]]
+    parent, children = job()[0], [job()[0] for _ in range(count)]
     await echomq.add(parent, children)
     if how == "remove dead":
         await die(here)
