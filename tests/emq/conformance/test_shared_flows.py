@@ -100,6 +100,7 @@ async def test_a_child_completed_by_echomq_does_not_revive_a_deleted_parent(
 
     assert await here.pending_size() == 0
     assert await here.admin.state(parent) is (State.CANCELLED if how == "cancel" else State.ABSENT)
+    assert 0 < await here.conn.command("TTL", Keyspace(here.name).job(parent) + ":dependencies") <= 7 * 86_400
 
 
 @pytest.mark.slow
