@@ -89,6 +89,13 @@ async def test_enqueue_many_accepts_a_natural_key_per_job_also_in_lanes(jobs: em
     assert await jobs.lanes.depths() == {A: 1, B: 1}
 
 
+async def test_a_job_in_a_lane_takes_a_key_without_other_options(lanes: emq.Lanes) -> None:
+    one, two = ids(2)
+
+    assert await lanes.enqueue(A, one, "1", key=KEY) == (emq.ENQUEUED, one)
+    assert await lanes.enqueue(B, two, "2", key=KEY) == (emq.DUPLICATE, one)
+
+
 async def test_requeued_dead_job_regains_its_key_if_the_key_is_free(jobs: emq.Queue, make: Maker) -> None:
     _, id = await jobs.enqueue("1", key=KEY)
     await _end(make, "buried")
@@ -187,4 +194,9 @@ async def test_invalid_keyed_enqueues_are_refused_before_anything_is_sent(jobs: 
     with pytest.raises(emq.ServerRefused) as refusal:
         await jobs.enqueue(5, key=KEY)  # type: ignore[call-overload]
     assert refusal.value.code == "payload"
+    with pytest.raises(emq.ServerRefused) as refusal:
+        await jobs.lanes.enqueue(A, "JOB-what", "x", key=KEY)
+    assert refusal.value.code == "kind"
+    with pytest.raises(MalformedArgument, match="triple"):
+        await jobs.lanes.enqueue_many([(ids(1)[0], "x")], keys=[KEY])
     assert await jobs.admin.dedup_owner(KEY) is None

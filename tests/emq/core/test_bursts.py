@@ -153,9 +153,11 @@ async def test_batch_methods_limit_their_unanswered_script_calls(
         assert await jobs.extend_locks(held, 60_000) == []
         assert set(await jobs.complete_many(held)) == {emq.Settlement.COMPLETED}
         await lanes.enqueue_many([(GROUP, id, body) for id, body in burst])
+        for chunk in (2, 1):
+            await emq.Jobs(conn, queue, chunk=chunk).enqueue_many(burst[:6])
 
-    # At most two calls are unanswered at a time, or one if the calls are slow.
-    assert [limit for expected, limit in exchanges if expected > 2] == [2, 1, 2, 2]
+    # At most two calls are unanswered at a time, or one if the calls are slow. Calls of one item have no limit.
+    assert [limit for expected, limit in exchanges if expected > 2] == [2, 1, 2, 2, 2, None]
     assert [expected for expected, limit in exchanges if limit == 1] == [-(-3_000 // EXTEND_SLICE)]
 
 

@@ -260,8 +260,9 @@ async def test_large_payloads_are_split_into_smaller_chunks(
         sizes = [CHUNK_BYTES // 2] * 4 + [CHUNK_BYTES * 2] + [1] * 100
         items = [(id, b"y" * size) for id, size in zip(ids(len(sizes)), sizes, strict=True)]
 
-        assert await enqueue(conn, queue, CHUNK, items) == [emq.ENQUEUED] * len(items)
+        _, *verdicts = await enqueue(conn, queue, CHUNK, [("never sent", b""), *items])
 
+        assert verdicts == [emq.ENQUEUED] * len(items)
         claims = await emq.Jobs(conn, queue).claim_batch(len(items))
         assert [len(claim.payload) for claim in claims] == sizes
         assert own_real_server.calls()["evalsha"] - before == 2 + 1 + 1 + 1

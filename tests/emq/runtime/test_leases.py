@@ -12,13 +12,15 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
+from unittest.mock import AsyncMock, Mock, patch
 
 import pytest
 
 import emq
 from emq.errors import LeaseLost
+from emq.support.background import cancel_and_wait, wait_at_most
 from emq.worker.leasing.lease import now
-from emq.worker.leasing.lease_keeper import Lease, LeaseKeeper
+from emq.worker.leasing.lease_keeper import Lease, LeaseKeeper, LeaseTable
 from tests.emq.runtime.conftest import enqueued, expire_lease, steal
 from tests.support.log_events import records
 from tests.support.processes import stopped
@@ -32,9 +34,9 @@ PATIENT = "&socket_timeout=600&socket_connect_timeout=600"
 
 
 @contextlib.contextmanager
-def running_keeper(url: str, queue: str, lease_ms: int = LEASE_MS) -> Iterator[LeaseKeeper]:
+def running_keeper(url: str, queue: str, lease_ms: int = LEASE_MS, **hooks: Any) -> Iterator[LeaseKeeper]:
     keeper = LeaseKeeper(url, queue, lease_ms)
-    keeper.start()
+    keeper.start(**hooks)
     try:
         yield keeper
     finally:
@@ -59,9 +61,14 @@ async def break_link(proxy: FaultProxy, fault: str) -> None:
         proxy.cut_before_first_byte(times=1_000)
 
 
+async def start_connecting(keeper: LeaseKeeper) -> None:
+    while keeper._renewer._connect_task is None:  # a thread that has not begun yet misses the step
+        await age_leases(keeper, 0)
+
+
 async def connect(keeper: LeaseKeeper) -> None:
     """Have a keeper that tracks a lease open its connection."""
-    await age_leases(keeper, 0)
+    await start_connecting(keeper)
     await until(keeper._renewer._connect_task.done)
 
 
@@ -69,6 +76,10 @@ async def expire(lease: Lease) -> None:
     """Let a lease that no keeper extends run out."""
     lease._until = now() + 0.01
     await asyncio.wait_for(lease.lost(), 60)
+
+
+def keeper_threads() -> list[threading.Thread]:
+    return [thread for thread in threading.enumerate() if thread.name == "emq-leases"]
 
 
 async def test_keeper_holds_201_leases_for_five_lease_periods(
@@ -96,13 +107,62 @@ async def test_keeper_holds_201_leases_for_five_lease_periods(
 async def test_keeper_wakes_by_itself_when_an_extension_is_due(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    (claim,), _ = await claim_new_jobs(jobs, 1)
+    (fresh, claim), leased_at = await claim_new_jobs(jobs, 2)
 
     with running_keeper(conn.url, queue) as keeper:
-        await extend_now(keeper)  # its thread is now asleep
+        keeper.track(fresh.id, fresh.token, leased_at)
+        await connect(keeper)  # its thread is now asleep
         keeper.track(claim.id, claim.token, time.monotonic() - LEASE_S / 3 + 0.1)
 
-        await until(lambda: keeper.stats.extended == 1)
+        await until(lambda: keeper.stats.extended == 2)
+
+
+async def test_keeper_sleeps_until_an_extension_is_due(valkey_url: str, queue: str) -> None:
+    keeper = LeaseKeeper(valkey_url, queue, LEASE_MS)
+    keeper.track(emq.mint("JOB"), 1, time.monotonic())
+
+    with patch("emq.worker.leasing.lease_keeper.wait_at_most", wraps=wait_at_most) as wait:
+        keeper.start()
+        await until(lambda: wait.await_args)
+        keeper.stop()
+
+    ((seconds, _),) = [call.args for call in wait.await_args_list]
+    assert LEASE_S / 6 < seconds <= LEASE_S / 3
+
+
+def test_a_backoff_does_not_delay_the_loss_of_the_oldest_lease() -> None:
+    table = LeaseTable(LEASE_S)
+    table.add([Lease(emq.mint("JOB"), 1, until=expiry, renew_at=0, on_lost=None) for expiry in (30, 10)])
+
+    assert table.next_wake(not_before=20) == 10
+
+
+def test_a_copy_of_a_lease_keeps_its_deadlines_and_outlasts_its_loss(valkey_url: str, queue: str) -> None:
+    keeper, started_at = LeaseKeeper(valkey_url, queue, LEASE_MS), now()
+    lease = keeper.track(emq.mint("JOB"), 1, time.monotonic() - 100)
+
+    copy = keeper.track_copy(lease)
+    lease.lose()
+
+    expected = pytest.approx((LEASE_S - 100, LEASE_S / 3 - 100), abs=2 * (now() - started_at) + 0.001)
+    for each in (lease, copy):
+        assert (each.until - started_at, each.renew_at - started_at) == expected
+    assert copy.held
+
+
+async def test_a_loss_is_reported_once_and_only_to_those_who_still_wait() -> None:
+    lease = Lease(emq.mint("JOB"), 1, now() + LEASE_S, now(), on_lost := Mock())
+    waiting, *impatient = (asyncio.create_task(lease.lost()) for _ in range(3))
+    await asyncio.sleep(0)
+    await cancel_and_wait(*impatient)
+
+    loop = asyncio.get_running_loop()
+    with patch.object(loop, "call_soon_threadsafe", wraps=loop.call_soon_threadsafe) as wake:
+        lease.lose()
+        lease.lose()
+
+    assert (wake.call_count, on_lost.call_count) == (1, 1)
+    await asyncio.wait_for(waiting, 60)
 
 
 async def test_lease_extension_is_timed_from_the_request_rather_than_the_reply(
@@ -160,6 +220,36 @@ async def test_all_leases_are_extended_in_one_call_every_third_of_a_lease(
 
         assert keeper.stats.extended == 4 * 50
         assert (proxy.counts.connections, proxy.counts.names.count("EVALSHA")) == (1, 4)
+
+
+async def test_keeper_looks_for_native_commands_in_advance_and_counts_their_use(
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (claim,), leased_at = await claim_new_jobs(direct_jobs, 1)
+    monkeypatch.setattr(emq.Connector, "executor", "native")
+    with running_keeper(proxy.url, queue) as keeper:
+        keeper.track(claim.id, claim.token, leased_at)
+        await connect(keeper)
+        proxy.counts.names.clear()
+
+        await extend_now(keeper)
+
+        assert proxy.counts.names == ["EVALSHA"]
+        assert (keeper.stats.native, keeper.stats.scripts) == (1, 0)
+
+
+async def test_leases_that_the_guard_gives_up_are_lost_and_left_to_expire(
+    conn: emq.Connector, jobs: emq.Jobs, queue: str
+) -> None:
+    claims, leased_at = await claim_new_jobs(jobs, 2)
+    await age_on_server(jobs, LEASE_S / 2)
+    with running_keeper(conn.url, queue, guard=AsyncMock(side_effect=lambda _, held: held[:1])) as keeper:
+        leases = [keeper.track(claim.id, claim.token, leased_at) for claim in claims]
+        await extend_now(keeper)
+
+    await age_on_server(jobs, LEASE_S / 2 + 1)
+    assert [lease.held for lease in leases] == [False, True]
+    assert await jobs.reap() == 1
 
 
 async def test_keeper_sends_nothing_while_it_tracks_no_lease(
@@ -289,27 +379,30 @@ async def test_only_the_lease_with_the_older_token_is_lost_when_a_job_is_reclaim
     with running_keeper(conn.url, queue) as keeper:
         newer = keeper.track(again.id, again.token, time.monotonic())
         older = keeper.track(claim.id, claim.token, leased_at)
-        await extend_now(keeper)
-        await extend_now(keeper)
+        copy = keeper.track_copy(older)
 
-        assert newer.held
-        assert not older.held
+        for _ in range(2):
+            await extend_now(keeper)
+            assert (newer.held, older.held, copy.held) == (True, False, False)
 
 
 @pytest.mark.parametrize("fault", ["refused", "cut"])
 async def test_failed_renewal_is_retried_before_the_lease_expires(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, fault: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture, fault: str
 ) -> None:
+    caplog.set_level("INFO", "emq.leases")
     (claim,), leased_at = await claim_new_jobs(direct_jobs, 1)
     with running_keeper(proxy.url, queue) as keeper:
         lease = keeper.track(claim.id, claim.token, leased_at)
         await extend_now(keeper)
         await break_link(proxy, fault)
 
-        for failures in (1, 2):
-            await age_leases(keeper, LEASE_S / 3)
-            assert keeper.failed == failures
-            assert await until(lambda: keeper._lease_table._wake_at, holds=math.isfinite) < lease.until
+        for failures in range(1, 5):
+            tried_at = now()
+            await age_leases(keeper, LEASE_S / 3 if failures <= 2 else 0)
+            assert (keeper.failed, len(records(caplog, "emq.leases.extension_failed"))) == (failures, 1)
+            retry_at = await until(lambda: keeper._lease_table._wake_at, holds=math.isfinite)
+            assert tried_at + LEASE_S / 60 <= retry_at <= now() + LEASE_S / 10
         await proxy.stop()
         proxy.heal()
         await proxy.start()
@@ -319,6 +412,26 @@ async def test_failed_renewal_is_retried_before_the_lease_expires(
         await age_leases(keeper, LEASE_S * 3 / 4)
         assert lease.held
     await direct_jobs.complete(claim.id, claim.token)
+    recoveries = records(caplog, "emq.leases.extension_recovered")
+    assert [record.args for record in recoveries] == [(queue, keeper.failed)]
+
+
+@pytest.mark.parametrize(
+    ("error", "reconnects"), [(TimeoutError(), True), (emq.ServerRefused("NOPERM", "not allowed"), False)]
+)
+async def test_keeper_replaces_its_connector_after_a_failure_unless_the_server_answered(
+    valkey_url: str, queue: str, error: Exception, reconnects: bool
+) -> None:
+    with (
+        patch.object(emq.Jobs, "extend_locks", autospec=True, side_effect=[error, []]) as extend_locks,
+        running_keeper(valkey_url, queue) as keeper,
+    ):
+        keeper.track(emq.mint("JOB"), 1, time.monotonic())
+        await extend_now(keeper)
+        await extend_now(keeper)
+
+        first, second = (call.args[0].conn for call in extend_locks.call_args_list)
+        assert (second is not first, "closed" in repr(first)) == (reconnects, reconnects)
 
 
 async def test_an_unanswered_renewal_is_retried_on_a_new_connection(
@@ -359,6 +472,28 @@ async def test_all_leases_are_reported_lost_when_the_server_is_unreachable_for_a
         assert not any(lease.held for lease in leases)
         assert (len(keeper), keeper.beats) == (0, 0)
         proxy.heal()
+
+
+async def test_a_hung_attempt_to_connect_delays_neither_a_loss_nor_a_stop(
+    valkey_url: str, queue: str
+) -> None:
+    connecting: list[emq.Connector] = []
+
+    async def hang(conn: emq.Connector) -> None:
+        connecting.append(conn)
+        await asyncio.Future()
+
+    with patch.object(emq.Connector, "look_for_native", hang), running_keeper(valkey_url, queue) as keeper:
+        keeper.track(emq.mint("JOB"), 1, time.monotonic())
+        await start_connecting(keeper)
+        await until(lambda: connecting)
+
+        keeper.track(emq.mint("JOB"), 1, time.monotonic() - LEASE_S + 0.03)
+
+        await until(lambda: keeper.lost)
+
+    assert not keeper_threads()
+    assert "closed" in repr(connecting[0])
 
 
 def before_each_reply(monkeypatch: pytest.MonkeyPatch, act: Callable[[], object]) -> None:
@@ -442,21 +577,51 @@ async def test_stopping_ends_the_thread_and_closes_the_connection(
     keeper.stop()
 
     await until(lambda: proxy.open_connections == 0)
-    assert not [thread for thread in threading.enumerate() if thread.name == "emq-leases"]
+    assert not keeper_threads()
     await expire(lease)
+    await expire(keeper.track(claim.id, claim.token, leased_at - LEASE_S / 2))
 
 
-def test_stop_right_after_start_ends_the_thread(valkey_url: str, queue: str) -> None:
+async def test_stopped_waits_without_blocking_for_the_watch_which_keeps_its_connection(
+    valkey_url: str, queue: str
+) -> None:
+    watching, may_end, replies = threading.Event(), threading.Event(), list[bytes]()
+
+    async def watch(connect: Callable[[], Any]) -> None:
+        jobs = await connect()
+        try:
+            watching.set()
+            await asyncio.Future()
+        finally:
+            await until(may_end.is_set)
+            replies.append(await jobs.conn.command("PING"))
+
+    with running_keeper(valkey_url, queue, watch=watch) as keeper:
+        await until(watching.is_set)
+        keeper.signal()
+        asyncio.get_running_loop().call_soon(may_end.set)
+
+        await keeper.stopped(60)
+
+        assert replies == [b"PONG"]
+
+
+def test_a_stop_that_comes_before_the_thread_has_begun_ends_it(valkey_url: str, queue: str) -> None:
     keeper = LeaseKeeper(valkey_url, queue)
-    keeper.start()
-    keeper.stop()
+    with patch.object(threading.Thread, "start", autospec=True) as start:
+        keeper.start()
+    (thread,) = start.call_args.args
 
-    assert not [thread for thread in threading.enumerate() if thread.name == "emq-leases"]
+    keeper.signal()
+    thread.start()
+
+    eventually(lambda: not thread.is_alive())
+    assert thread.daemon  # so a program that never stops its keeper can still exit
 
 
-def test_zero_lease_length_is_refused() -> None:
-    with pytest.raises(ValueError, match="at least 1"):
-        LeaseKeeper("redis://127.0.0.1", "q", 0)
+def test_the_shortest_lease_is_one_millisecond(valkey_url: str, queue: str) -> None:
+    with running_keeper(valkey_url, queue, 1), pytest.raises(ValueError, match="at least 1"):
+        LeaseKeeper(valkey_url, queue, 0)
 
 
 FROZEN = """

@@ -10,6 +10,8 @@ import pytest
 import redis
 
 import emq
+from emq.worker.leasing.lease_gate import LeaseGate
+from emq.worker.retries import Retries
 from tests.support.log_events import records
 from tests.support.steps import extend_now
 from tests.support.waiting import running, until
@@ -80,6 +82,31 @@ async def test_a_worker_stops_claiming_when_its_keeper_cannot_reconnect(admin, m
         await until(lambda: records(caplog, "emq.leases.cannot_connect"))
 
     assert worker.stats.claimed == 0
+
+
+async def test_the_gate_wakes_the_worker_once_and_warns_once_after_five_failures(jobs, caplog, monkeypatch):
+    monkeypatch.setattr("emq.worker.leasing.lease_gate.CHECK_INTERVAL_S", 0)
+    changed, retries = asyncio.Event(), Retries("mail", asyncio.Event())
+    gate, seen = LeaseGate("mail", retries, changed), []
+    outcomes = [*[emq.NotSent("refused")] * 6, jobs, jobs] * 2
+
+    async def connect():
+        warnings = len(records(caplog, "emq.leases.cannot_connect"))
+        seen.append((gate.is_open, changed.is_set(), retries.lasts, warnings))
+        changed.clear()
+        if not outcomes:
+            raise asyncio.CancelledError
+        if (outcome := outcomes.pop(0)) is not jobs:
+            raise outcome
+        return jobs
+
+    await asyncio.wait([asyncio.create_task(gate.watch(connect))])
+
+    is_open, woke, in_outage, warnings = zip(*seen[1:], strict=True)  # after each check
+    assert is_open == (0, 0, 0, 0, 0, 0, 1, 1) * 2
+    assert woke == (0, 0, 0, 0, 0, 0, 1, 0) * 2
+    assert in_outage == (1, 1, 1, 1, 1, 1, 0, 0) * 2
+    assert warnings == (0, 0, 0, 0, 1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2)
 
 
 @pytest.mark.thorough
