@@ -5,7 +5,7 @@ Lanes are served round-robin. In its turn, a lane supplies as many jobs as its w
 concurrency limit. The source 'turn' claims a single turn of the lane at the head of the ring. When lanes and pending
 are both sources, each supplies half of the batch, rounded up for the one named first. If one has too few jobs, the
 other supplies more. In such a mixed claim, lanes supply at most 100 jobs, because claiming from them is slower.
-With `ranks`, a mixed claim serves the priority lanes before or after all others; see shared/claim_ranked.lua.
+With `ranks`, priority lanes are served before or after all others, without that limit; see shared/claim_ranked.lua.
 
 Each source stops before the job whose payload would take it over `bytes`, but always supplies its first job.
 
