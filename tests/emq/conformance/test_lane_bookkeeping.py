@@ -8,6 +8,7 @@ import pytest
 
 import emq
 from tests.emq.core.makers import Maker
+from tests.emq.lanes.consistency import groups, ring_faults
 
 GROUP = "PRT0KHTxoFhxxo"
 
@@ -57,6 +58,27 @@ async def test_settling_returns_a_lane_with_work_to_the_ring_and_wakes_a_worker(
     assert await make.wakes() == 1
 
 
+@pytest.mark.parametrize("verb", ["complete_many", "release_many", "vacate"])
+async def test_a_batch_returns_each_lane_that_was_full_to_a_long_ring(
+    jobs: emq.Jobs, lanes: emq.Lanes, make: Maker, verb: str
+) -> None:
+    names = groups(8)
+    for group in names[1::2]:
+        await lanes.limit(group, 1)
+    await lanes.enqueue_many([(group, emq.mint("JOB"), b"x") for group in names * 2])
+    claims, _ = await lanes.claim_any_and_look(8, vacates=True)
+    await make.conn.command("RPUSH", make.keys.ring, *range(250))
+
+    if verb == "vacate":
+        for claim in claims:
+            await jobs.cancel(claim.id)
+        await jobs.vacate([(claim.id, claim.token, claim.group) for claim in claims])
+    else:
+        await getattr(lanes, verb)(claims)
+
+    assert await ring_faults(make.conn, lanes.name, names) == []
+
+
 @pytest.mark.slow
 @settles
 @pytest.mark.parametrize("why", ["paused", "empty", "full", "there already"])
@@ -89,6 +111,7 @@ async def test_settling_a_reaped_job_removes_it_from_its_lane_and_the_empty_lane
     assert await make.members(make.keys.lane(GROUP)) == [claim.id]
     assert await make.in_flight(GROUP) is None
     assert await make.ring() == [GROUP]
+    await make.conn.command("RPUSH", make.keys.ring, GROUP)  # another client lists the lane again
 
     await settle(jobs, claim)
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
+from typing import Any, Literal
 
 import pytest
 
@@ -13,6 +14,12 @@ from emq.scripts import script
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker, ids
 from tests.emq.lanes.consistency import A, B, C, fill, find_inconsistencies
+
+
+async def run_claim_script(make: Maker, source: str) -> Any:
+    k = make.keys
+    args = (60_000, 5, source, 0, 0, 0, 0, "PRI")
+    return await make.conn.run(script("claim"), (k.pending, k.ring, k.active, k.base), args)
 
 
 @pytest.mark.parametrize("batch", [1, 2, 4, 10])
@@ -92,13 +99,20 @@ async def test_weights_apply_for_any_claim_size(lanes: emq.Lanes, make: Maker, v
     assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
+async def test_a_lane_supplies_only_what_its_limit_leaves_free(lanes: emq.Lanes) -> None:
+    await lanes.limit(A, 3)
+    await fill(lanes, A, 9)
+
+    assert [len(await lanes.claim_batch(2)) for _ in range(3)] == [2, 1, 0]
+
+
 async def test_claim_turn_returns_up_to_weight_jobs_from_one_lane(lanes: emq.Lanes) -> None:
-    of_a, of_b = await fill(lanes, A, 5), await fill(lanes, B, 2)
+    of_a, of_b = await fill(lanes, A, 10), await fill(lanes, B, 2)
     await lanes.weight(A, 3)
 
-    turns = [[claim.id for claim in await lanes.claim_turn()] for _ in range(5)]
+    turns = [[claim.id for claim in await lanes.claim_turn()] for _ in range(7)]
 
-    assert turns == [of_a[:3], of_b[:1], of_a[3:], of_b[1:], []]
+    assert turns == [of_a[:3], of_b[:1], of_a[3:6], of_b[1:], of_a[6:9], of_a[9:], []]
 
 
 async def test_partly_used_turn_continues_unless_its_lane_is_paused(lanes: emq.Lanes, make: Maker) -> None:
@@ -179,14 +193,32 @@ async def test_lane_claim_drops_and_counts_ids_without_a_row(
     assert await make.conn.command("EXISTS", make.keys.job(ghosts[0])) == 0
 
 
+@pytest.mark.parametrize(("group", "turns"), [(A, 1), (emq.group("PRI", 1), 1), (emq.group("PRI", -1), 2)])
+async def test_the_script_replies_with_its_misses(
+    make: Maker, jobs: emq.Jobs, group: str, turns: int
+) -> None:
+    """Each id without a row is a miss, and so is each turn without a job. A low priority passes its first turn."""
+    await make.conn.command("ZADD", make.keys.lane(group), *(word for id in ids(3) for word in ("0", id)))
+    await make.conn.command("RPUSH", make.keys.ring, group)
+
+    assert await run_claim_script(make, "pending+lanes") == 3 + turns
+    assert await run_claim_script(make, "lanes") == 0
+    assert (await jobs.counts()).dropped == 3
+
+
 @pytest.mark.slow
-async def test_one_claim_clears_thousands_of_empty_lanes_from_the_ring(lanes: emq.Lanes, make: Maker) -> None:
-    # More lanes than one script call examines.
-    groups = [emq.group("PLR", number) for number in range(2_500)]
+@pytest.mark.parametrize("first", ["lanes", "priority"])
+async def test_one_claim_clears_thousands_of_empty_lanes_in_several_script_calls(
+    lanes: emq.Lanes, make: Maker, first: Literal["lanes", "priority"]
+) -> None:
+    groups = [emq.group("PLR", number) for number in range(4_500)]
     await make.conn.command("RPUSH", make.keys.ring, *groups)
     (id,) = await fill(lanes, emq.group("PLR", 9_999), 1)
 
-    assert (await lanes.claim() or make).id == id  # type: ignore[union-attr]
+    assert await run_claim_script(make, "lanes") >= 1_000
+    claims, _ = await lanes.claim_any_and_look(1, first=first)
+
+    assert [claim.id for claim in claims] == [id]
     assert await make.ring() == []
 
 
@@ -200,12 +232,31 @@ async def test_paused_lane_left_in_the_ring_by_another_client_is_not_served(
     assert await lanes.depth(A) == 1
 
 
+async def test_a_lane_that_is_listed_twice_supplies_each_job_once(lanes: emq.Lanes, make: Maker) -> None:
+    of_a = await fill(lanes, A, 3)
+    await make.conn.command("RPUSH", make.keys.ring, A)
+
+    assert [claim.id for claim in await lanes.claim_batch(2)] == of_a[:2]
+    assert await make.ring() == [A]
+
+
 async def test_corrupt_lane_does_not_affect_the_other_lanes(lanes: emq.Lanes, make: Maker) -> None:
     await make.conn.command("SET", make.keys.lane(A), "no lane")
     await make.conn.command("RPUSH", make.keys.ring, A, "no group at all")
     of_b = await fill(lanes, B, 2)
+    await make.conn.command("HSET", make.keys.gactive, A, "no count")
 
     assert [claim.id for claim in await lanes.claim_batch(5)] == of_b
+    assert await make.ring() == []
+
+
+async def test_a_job_in_the_wrong_lane_counts_against_its_own_group(lanes: emq.Lanes, make: Maker) -> None:
+    (id,) = await fill(lanes, A, 1)
+    await make.conn.command("HSET", make.keys.job(id), "group", B)
+
+    await lanes.claim()
+
+    assert (await make.in_flight(A), await make.in_flight(B)) == (None, 1)
 
 
 @pytest.mark.slow
@@ -274,7 +325,11 @@ async def test_numbers_out_of_range_are_refused_before_anything_is_sent(
     assert await lanes.depth(A) == 1
 
 
-async def test_lane_claim_leaves_a_wake_token_only_if_jobs_remain(lanes: emq.Lanes, make: Maker) -> None:
+@pytest.mark.parametrize("rate", [0, 2], ids=["no rate limit", "the last job uses up the rate"])
+async def test_lane_claim_leaves_a_wake_token_only_if_jobs_remain(
+    lanes: emq.Lanes, make: Maker, rate: int
+) -> None:
+    await lanes.rate(A, rate, per_ms=600_000)
     await fill(lanes, A, 2)
     await make.clear_wake_tokens()
 

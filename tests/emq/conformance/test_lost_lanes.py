@@ -57,6 +57,15 @@ async def test_lane_missing_from_the_ring_is_restored_by_the_next_operation(
     assert {claim.group for claim in await lanes.claim_batch(2)} == {A, B}
 
 
+async def test_one_batch_restores_all_of_its_lanes(lanes: emq.Lanes, make: Maker) -> None:
+    groups = [emq.group("PLR", number) for number in range(9)]
+    for _ in range(2):
+        await remove_from_ring(make, "deleted")
+        await lanes.enqueue_many([(group, emq.mint("JOB"), b"") for group in groups])
+
+    assert await make.ring() == groups
+
+
 async def test_admin_methods_include_lanes_missing_from_the_ring(
     lanes: emq.Lanes, jobs: emq.Jobs, make: Maker
 ) -> None:

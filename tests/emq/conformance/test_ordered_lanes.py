@@ -89,6 +89,13 @@ async def test_ordered_lane_continues_once_the_blocking_job_or_the_ordering_is_r
     assert (await claim_ids(jobs.lanes))[0] == blocked[1]
 
 
+async def test_ordering_ends_when_another_client_raises_the_limit(make: Maker, blocked: list[str]) -> None:
+    await make.conn.command("HSET", make.keys.glimit, A, 2)
+    await make.conn.command("RPUSH", make.keys.ring, A)
+
+    assert await claim_ids(make.jobs.lanes) == blocked[1:]
+
+
 async def test_unordered_lane_lets_later_jobs_overtake_a_retried_job(lanes: emq.Lanes) -> None:
     await lanes.limit(A, 1)
     _, second = await fill(lanes, A, 2)

@@ -12,6 +12,7 @@ from emq.keys import Keyspace
 from emq.monitoring.metrics import of_queue
 from emq.monitoring.status import Status
 from emq.queue import lane_index
+from emq.scripts import script
 from tests.emq.lanes.consistency import A, B, C, fill, groups, ids, ring_faults
 from tests.emq.lanes.intercept import count_of, intercept_scripts, read_info
 from tests.support.queue_scenes import Scenes
@@ -37,9 +38,13 @@ async def lengthen_ring(queue: emq.Queue, busy: int = 250) -> list[str]:
 async def do_nothing(job: emq.HeldJob) -> None: ...
 
 
-async def count_searches(conn: emq.Connector) -> int:
+async def count_calls(conn: emq.Connector, *commands: str) -> int:
     info = await read_info(conn, "commandstats")
-    return count_of(info, "cmdstat_lpos") + count_of(info, "cmdstat_lrem")
+    return sum(count_of(info, f"cmdstat_{command}") for command in commands)
+
+
+async def count_searches(conn: emq.Connector) -> int:
+    return await count_calls(conn, "lpos", "lrem")
 
 
 @pytest.mark.sampled(len(Scenes.COSTLY))
@@ -68,6 +73,84 @@ async def test_a_script_that_knows_whether_a_lane_is_in_the_ring_does_not_search
     await getattr(Scenes(real.queue(queue), 3), scene)()
 
     assert await count_searches(real) == 0
+
+
+async def test_lanes_near_the_tail_of_a_long_ring_are_handled_in_one_call(real, queue):
+    lanes, k, high = real.queue(queue).lanes, Keyspace(queue), [emq.group("PRI", n) for n in range(10, 0, -1)]
+    await lengthen_ring(real.queue(queue))
+    for group in high:
+        await lanes.limit(group, 1, ordered=True)
+        await fill(lanes, group, 2)
+    await lanes.pause(high.pop(1))  # a search for this lane would pass the whole ring
+
+    claims, _ = await lanes.claim_any_and_look(9, first="priority")
+    assert [claim.group for claim in claims] == high
+
+    for claim in claims:
+        await lanes.retry(claim.id, claim.token, delay_ms=0)
+    await real.run(script("promote"), (k.schedule, k.pending, k.base), (9,))
+    assert not await real.command("EXISTS", k.schedule)
+
+
+async def test_a_claim_that_may_search_no_further_does_not_skip_a_priority(real, queue):
+    lanes, (*emptied, high) = real.queue(queue).lanes, (emq.group("PRI", n) for n in (3, 2, 1))
+    for group in emptied:
+        await fill(lanes, group, 1)
+        await real.command("DEL", Keyspace(queue).lane(group))
+    await lengthen_ring(real.queue(queue))
+    await fill(lanes, high, 1)
+
+    claims, _ = await lanes.claim_any_and_look(1, first="priority")
+
+    assert [claim.group for claim in claims] == [high]
+
+
+async def test_a_priority_does_not_wait_until_all_rested_lanes_have_returned(real, queue):
+    lanes, k, high = real.queue(queue).lanes, Keyspace(queue), emq.group("PRI", 1)
+    rested = await lengthen_ring(real.queue(queue), busy=9)
+    await lanes.rate(rested[0], 1_000)
+    await real.command("ZADD", k.resting, *(word for group in rested for word in (0, group)))
+    await fill(lanes, high, 1)
+
+    claims, _ = await lanes.claim_any_and_look(1, first="priority")
+
+    assert [claim.group for claim in claims] == [high]
+    assert await real.command("EXISTS", k.resting)
+
+
+@pytest.mark.parametrize("is_paused", [False, True], ids=["open", "paused"])
+async def test_a_batch_for_one_lane_does_not_check_the_lane_for_each_job(real, queue, is_paused):
+    lanes = real.queue(queue).lanes
+    if is_paused:
+        await lanes.pause(A)
+
+    await fill(lanes, A, 50)
+
+    assert await count_calls(real, "sismember", "lpos") < 10
+
+
+async def test_a_batch_from_few_lanes_does_not_read_them_for_each_job(real, queue):
+    lanes = real.queue(queue).lanes
+    await lanes.limit(B, 1)
+    for group in (emq.group("PRI", -1), A, B):
+        await fill(lanes, group, 60)
+    await real.command("CONFIG", "RESETSTAT")
+
+    claims, _ = await lanes.claim_any_and_look(60, first="priority")
+
+    assert Counter(claim.group for claim in claims) == {A: 59, B: 1}
+    assert await count_calls(real, "zrange") < 10
+
+
+async def test_a_claim_of_one_job_does_not_read_the_lanes_behind_it(real, queue):
+    lanes = real.queue(queue).lanes
+    for group in groups(30):
+        await lanes.rate(group, 1_000)
+        await fill(lanes, group, 1)
+
+    await lanes.claim()
+
+    assert await count_calls(real, "get") < 10
 
 
 async def test_setting_the_same_limit_again_does_not_search(real, queue):
