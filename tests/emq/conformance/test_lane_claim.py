@@ -236,8 +236,8 @@ async def test_a_lane_that_is_listed_twice_supplies_each_job_once(lanes: emq.Lan
     of_a = await fill(lanes, A, 3)
     await make.conn.command("RPUSH", make.keys.ring, A)
 
-    assert [claim.id for claim in await lanes.claim_batch(2)] == of_a[:2]
-    assert await make.ring() == [A]
+    assert [claim.id for claim in await lanes.claim_batch(5)] == of_a
+    assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
 async def test_corrupt_lane_does_not_affect_the_other_lanes(lanes: emq.Lanes, make: Maker) -> None:
