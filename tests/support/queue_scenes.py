@@ -164,8 +164,9 @@ class Scenes:
             self._queue.conn,
         )
         first, second, third, *_ = await self._claimed(depth=2, payload=HOOKED % (queue.name.encode(), b""))
-        await queue.extend_lock(first.id, first.token, 600_000)
-        await queue.extend_locks([first, second], 600_000)
+        # Each lease is longer than the last, because the server does not count an unchanged deadline as a write.
+        await queue.extend_lock(first.id, first.token, 700_000)
+        await queue.extend_locks([first, second], 800_000)
         await queue.checkpoint(first.id, first.token, b"half", 600_000)
         await queue.mark_started([first])
         await queue.isolate(first.id, first.token)
