@@ -333,6 +333,7 @@ async def test_bursts_enqueues_guesses_left_by_an_earlier_process(store, valkey_
 
     async with await emq.connect(valkey_url) as conn:
         bursts = Bursts(GuessLanes(conn, queue), store, FAST_RETRIES)
+        bursts.add(items[-1:])  # a guess that arrives before `run` must not overtake the others
         async with running(bursts):
             await until(lambda: all_enqueued(store), "every guess is marked as queued")
 

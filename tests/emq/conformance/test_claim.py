@@ -240,19 +240,29 @@ async def test_last_claim_deletes_echomq_s_wake_tokens_and_keeps_emq_s_for_a_sch
     assert (await make.conn.command("LLEN", make.keys.wake), await make.wakes()) == (0, 1)
 
 
-async def test_claiming_a_grouped_job_from_pending_counts_it_in_its_lane(jobs: emq.Jobs, make: Maker) -> None:
+@pytest.mark.parametrize(("limit", "ring"), [(2, []), (3, [GROUP])])
+async def test_claiming_a_grouped_job_from_pending_counts_it_in_its_lane(
+    jobs: emq.Jobs, make: Maker, limit: int, ring: list[str]
+) -> None:
     # Another client can put a grouped job into pending instead of its lane.
     id = await make.in_lane(GROUP)
     await make.lane_active(GROUP)
     await make.conn.command("ZADD", make.keys.pending, 0, id)
-    await make.conn.command("HSET", make.keys.glimit, GROUP, "2")
+    await make.conn.command("HSET", make.keys.glimit, GROUP, limit)
 
     claim = await jobs.claim()
 
     assert claim is not None
     assert claim.group == GROUP
     assert await make.in_flight(GROUP) == 2
-    assert await make.ring() == []
+    assert await make.ring() == ring
+
+
+async def test_claim_script_reports_an_empty_queue_even_if_its_rate_is_used_up(make: Maker) -> None:
+    await make.conn.queue(make.jobs.name).admin.rate(1, per_ms=3_600_000)
+    await make.active()
+
+    assert await run_claim(make, 1, "pending+lanes") == 0
 
 
 @pytest.mark.parametrize("source", ["pending", "pending+lanes"])

@@ -130,6 +130,16 @@ async def test_partly_used_turn_continues_unless_its_lane_is_paused(lanes: emq.L
     assert [claim.group for claim in await lanes.claim_batch(5)] == [B, A, A, A, B]
 
 
+async def test_partly_used_turn_loses_no_job_if_the_weight_is_lowered(lanes: emq.Lanes) -> None:
+    of_a = await fill(lanes, A, 6)
+    await lanes.weight(A, 5)
+    first = await lanes.claim_batch(2)
+
+    await lanes.weight(A, 1)
+
+    assert [claim.id for claim in [*first, *await lanes.claim_batch(9)]] == of_a
+
+
 async def test_partly_used_turn_expires(lanes: emq.Lanes, make: Maker) -> None:
     await fill(lanes, A, 9)
     await lanes.weight(A, 3)
@@ -248,6 +258,13 @@ async def test_corrupt_lane_does_not_affect_the_other_lanes(lanes: emq.Lanes, ma
 
     assert [claim.id for claim in await lanes.claim_batch(5)] == of_b
     assert await make.ring() == []
+
+
+async def test_a_limit_that_is_not_a_number_stops_no_lane(lanes: emq.Lanes, make: Maker) -> None:
+    waiting = [*await fill(lanes, A, 1), *await fill(lanes, B, 1)]
+    await make.conn.command("HSET", make.keys.glimit, A, "many")
+
+    assert [claim.id for claim in await lanes.claim_batch(9)] == waiting
 
 
 async def test_a_job_in_the_wrong_lane_counts_against_its_own_group(lanes: emq.Lanes, make: Maker) -> None:
