@@ -99,6 +99,19 @@ async def test_weights_apply_for_any_claim_size(lanes: emq.Lanes, make: Maker, v
     assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
+@pytest.mark.parametrize("size", [1, 2])
+async def test_jobs_without_a_lane_do_not_prolong_a_turn(lanes: emq.Lanes, make: Maker, size: int) -> None:
+    await make.jobs.enqueue_many([(id, b"x") for id in ids(8)])
+    await fill(lanes, A, 8)
+    await fill(lanes, B, 8)
+    await lanes.weight(A, 3)
+
+    firsts = ["lanes", "pending"] * (8 // size)
+    claims = [claim for first in firsts for claim in await lanes.claim_any(size, first=first)]
+
+    assert [claim.group for claim in claims if claim.group] == [A, A, A, B] * 2
+
+
 async def test_a_lane_supplies_only_what_its_limit_leaves_free(lanes: emq.Lanes) -> None:
     await lanes.limit(A, 3)
     await fill(lanes, A, 9)
