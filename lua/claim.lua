@@ -114,21 +114,17 @@ else
   local lane_budget = new_budget(bytes)
 
   local function claim_unranked()
-    local before, want, missed = #served, size - #served, 0
+    local before, want = #served, size - #served
     local for_lanes = mixed and math.min(want, 100) or want
     if mixed and redis.call('ZCARD', pending) > 0 then
       for_lanes = math.min(for_lanes, source == 'lanes+pending' and math.ceil(want / 2) or math.floor(want / 2))
     end
-    if for_lanes > 0 then
-      missed = claim_lanes(base, ring, active, deadline, for_lanes, served, lane_budget, source == 'turn')
-    end
+    local missed = claim_lanes(base, ring, active, deadline, for_lanes, served, lane_budget, source == 'turn')
     if mixed and #served < size then
       local of_lanes = #served - before
       missed = missed + claim_pending(base, pending, active, deadline, size - #served, served, new_budget(bytes, true))
       local lacking = math.min(size - #served, 100 - of_lanes)
-      if lacking > 0 then
-        missed = missed + claim_lanes(base, ring, active, deadline, lacking, served, lane_budget, false)
-      end
+      missed = missed + claim_lanes(base, ring, active, deadline, lacking, served, lane_budget, false)
     end
     return missed
   end

@@ -176,6 +176,9 @@ end
 -- is set. A turn is `weight` jobs. An interrupted turn is stored in the `turn` key, and the next claim finishes it.
 -- Return the number of misses: members without a row, and lanes that could not be served.
 local function claim_lanes(base, ring, active, deadline, size, served, budget, single_turn)
+  if size <= 0 or budget.is_full then
+    return 0 -- no lane gets a turn, so an interrupted turn must stay stored
+  end
   local wanted, misses, dropped, remainder = #served + size, 0, 0, nil
   local saved_turn = redis.call('GET', base .. 'turn')
   local turn_left, saved_group = string.match(saved_turn or '', '^(%d+) (.+)$')

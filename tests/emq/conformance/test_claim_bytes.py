@@ -69,3 +69,15 @@ async def test_a_job_that_does_not_fit_after_an_id_without_a_row_stays_pending(
     for id in (first, second):
         claims, _ = await jobs.lanes.claim_any_and_look(2, max_bytes=100)
         assert [claim.id for claim in claims] == [id]
+
+
+async def test_a_weighted_lane_of_large_jobs_does_not_starve_the_others(lanes: emq.Lanes) -> None:
+    heavy, light = names = groups(2)
+    await lanes.enqueue_many([(name, emq.mint("JOB"), b"x" * 150) for name in names for _ in range(8)])
+    await lanes.weight(heavy, 3)
+
+    served = [
+        claim.group for _ in range(8) for claim in (await lanes.claim_any_and_look(20, max_bytes=100))[0]
+    ]
+
+    assert served == [heavy, heavy, heavy, light] * 2

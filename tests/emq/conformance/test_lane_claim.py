@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import random
 from collections import Counter
 from typing import Any, Literal
 
@@ -99,17 +100,27 @@ async def test_weights_apply_for_any_claim_size(lanes: emq.Lanes, make: Maker, v
     assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
-@pytest.mark.parametrize("size", [1, 2])
-async def test_jobs_without_a_lane_do_not_prolong_a_turn(lanes: emq.Lanes, make: Maker, size: int) -> None:
-    await make.jobs.enqueue_many([(id, b"x") for id in ids(8)])
-    await fill(lanes, A, 8)
-    await fill(lanes, B, 8)
-    await lanes.weight(A, 3)
+@pytest.mark.parametrize("seed", range(3))
+async def test_turns_keep_their_length_however_claims_are_cut_short(
+    lanes: emq.Lanes, make: Maker, seed: int
+) -> None:
+    rng, one_round = random.Random(seed), [A] * 5 + [B] + [C] * 2
+    await make.jobs.enqueue_many([(id, b"x") for id in ids(20)])
+    for group in (A, B, C):
+        await lanes.weight(group, one_round.count(group))
+        await fill(lanes, group, 5 * one_round.count(group))
 
-    firsts = ["lanes", "pending"] * (8 // size)
-    claims = [claim for first in firsts for claim in await lanes.claim_any(size, first=first)]
+    served: list[str] = []
+    while len(served) < 5 * len(one_round):
+        claims, _ = await lanes.claim_any_and_look(
+            rng.randint(1, 4),
+            first=rng.choice(["lanes", "pending", "priority"]),
+            max_bytes=rng.choice([1, 2, None]),
+        )
+        assert claims
+        served += [claim.group for claim in claims if claim.group]
 
-    assert [claim.group for claim in claims if claim.group] == [A, A, A, B] * 2
+    assert served == one_round * 5
 
 
 async def test_a_lane_supplies_only_what_its_limit_leaves_free(lanes: emq.Lanes) -> None:
