@@ -3,7 +3,7 @@
 Sending a burst is called a flush. A flush does not wait for a timer or for more guesses, so a single guess is not
 delayed. Guesses that arrive during one flush are sent together in the next, so heavy traffic forms large bursts. The
 guesses may be spread over several queues, called shards. Each shard is flushed separately, so an unavailable shard does
-not delay the others.
+not delay the others while its guesses fill at most half of the buffer.
 
 The guesses' database rows are the durable record of what must be enqueued. This module buffers a limited number of
 guesses in memory, and reads the rows again if the buffer overflows or is lost.

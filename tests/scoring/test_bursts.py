@@ -396,11 +396,13 @@ async def test_a_refused_backlog_that_fills_the_buffer_is_resent_only_after_a_pa
         return backlog
 
     monkeypatch.setattr(store, "read", read_at_once)
-    async with running(Bursts(RefusingQueue(), store, replace(NO_RETRIES, held=2))) as bursts:
-        await let_tasks_run()
-    assert bursts.counts.refused == 2
-
+    clock = SimpleNamespace(monotonic=lambda: 100.0)
+    monkeypatch.setattr(bursts_module, "time", clock)
     async with running(Bursts(RefusingQueue(), store, replace(FAST_RETRIES, held=2))) as bursts:
+        await let_tasks_run()
+        assert bursts.counts.refused == 2
+
+        clock.monotonic = lambda: 101.0
         await until(lambda: bursts.counts.refused > 2, "the backlog is resent")
 
 
@@ -467,3 +469,17 @@ async def test_only_guesses_that_are_not_known_to_be_scored_cost_a_marking_trans
         assert asyncio.all_tasks() <= tasks
 
     assert (marked, bursts.held()) == ([second.id], 0)
+
+
+async def test_an_unavailable_shard_that_fills_half_of_the_buffer_does_not_delay_the_others(store):
+    stuck = await admit_guesses(await open_table(store, limits=high_limits()), 3)
+    bo = await open_table(store, [BO])
+    jobs = FakeQueue(stuck[0].game_id)
+    bursts = Bursts(jobs, store, replace(FAST_RETRIES, held=6), shard_of=lambda job: job.game_id)
+
+    async with running(bursts):
+        await until(bursts.is_troubled, "Ada's shard fails")
+        receipt = await bo.guess(person=BO)
+        bursts.reread()
+
+        await until(lambda: [receipt.id] in jobs.sent, "Bo's guess is sent")

@@ -40,3 +40,20 @@ async def test_a_batch_takes_one_command_per_job_to_enqueue_and_two_to_complete(
         await jobs.enqueue_many(pairs(1))
         await jobs.complete_many(await jobs.claim_batch(1))
         assert b"errorstat_" not in own_real_server.command("INFO", "errorstats")
+
+
+@pytest.mark.slow
+async def test_a_claim_that_leaves_jobs_in_a_lane_causes_no_server_error(
+    own_real_server: ServerProcess, queue: str
+) -> None:
+    await load_scripts(own_real_server.url)
+    async with await emq.connect(own_real_server.url) as conn:
+        lanes = conn.queue(queue).lanes
+        await lanes.enqueue_many([(emq.group("PRI", -1), id, b"") for id in ids(2)])
+        own_real_server.command("CONFIG", "RESETSTAT")
+
+        # A low priority first lets its turn pass, and is then served.
+        claims, _ = await lanes.claim_any_and_look(1, first="priority")
+
+        assert len(claims) == 1
+        assert b"errorstat_" not in own_real_server.command("INFO", "errorstats")
