@@ -125,6 +125,7 @@ class AppShop(Shop):
     def use_engine(self, url: sa.URL, **options) -> sa.Engine:
         engine = sa.create_engine(url, **options)
         self.callback(engine.dispose)
+        self.callback(engine.pool.dispose)  # connections return to this pool even if a test has replaced it
         self.app.outbox = self.store = emq.sqlalchemy.Outbox(engine, self.metadata)
         return engine
 

@@ -58,6 +58,7 @@ async def test_a_scoped_session_survives_a_failed_flush_only_with_the_middleware
         __table__ = shop.orders
 
     session = orm.scoped_session(orm.sessionmaker(shop.engine))
+    shop.callback(orm.close_all_sessions)  # without the middleware, the last session keeps its connection
     shop.app.middleware = [lambda job: session()] if closes else []
 
     @shop.app.task(queue=shop.queue, attempts=1)
