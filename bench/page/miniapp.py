@@ -44,7 +44,8 @@ def section(data: Raw) -> str:
         f"{capacity.verdict(data)} The bot sent {sum(app['chat_messages'] for app in apps):,} chat messages.",
         *(
             f"In the run that measured the capacity on {run['database']}, {shed:,} requests were still refused "
-            "with 503 when their client stopped retrying."
+            "with 503 when their client stopped retrying. Any guess among them fails the checks, as neither admitted "
+            "nor refused. Unlike that client, the app's page keeps retrying a guess."
             for run in data["overload"]
             if (shed := checks.shed_requests(run))
         ),

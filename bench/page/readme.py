@@ -76,7 +76,7 @@ def _game_figures(records: Mapping[str, Record]) -> dict[str, str]:
         "Updates in one poll": f"{crowd.POLL_SIZE}",
         "Bot-wide limit, messages/s": f"{limited['options']['global-limit']}",
         "People tapping under that limit": chat.people_at_once(limited),
-        "Players of the Mini App in one process": f"{stream_capacity(FileShares().miniapp):,}",
+        "Event streams in one process": f"{stream_capacity(FileShares().miniapp):,}",
     }
 
 

@@ -41,7 +41,7 @@ def test_a_front_page_reports_a_tie_without_a_ratio():
     results = records.load(records.ROOT / "bench/results")
     runs = results["everyday"].data["runs"]
     for ours, theirs, share in zip(runs["emq.App"], runs["mayu"], (0.9, 1.9, 2, 2, 2), strict=True):
-        ours["enqueue"] = share * theirs["enqueue"]
+        ours["enqueue"], theirs["enqueue"] = share * 1e6, 1e6  # mayu is the best peer on any machine
 
     [row] = [row for row in readme.outdated_rows("", results) if "blocking enqueues" in row]
 

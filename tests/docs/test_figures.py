@@ -29,13 +29,12 @@ CLAIMS = [
 ]  # fmt: skip
 # Each loss has its words on emq's page, and its row among the reasons on the benchmarks' page.
 LOSSES = [
-    ("not in single blocking calls", "enqueues on loopback | mayu |", "everyday", "enqueue", ["mayu"], [APP]),
-    ("not in single blocking calls", "tasks on loopback | mayu |", "everyday", "drain", ["mayu"], [APP]),
-    ("huey start a job sooner", "loopback | mayu, huey |", "everyday", "pickup_ms", [APP], ["mayu", "huey"]),
+    ("not in `def` tasks", "tasks on loopback | mayu |", "everyday", "drain", ["mayu"], [APP]),
+    ("huey start a job sooner", "pickup | mayu, huey |", "everyday", "pickup_ms", [APP], ["mayu", "huey"]),
+    ("huey start a job sooner", "Idle pickup | mayu, huey |", "distant", "pickup_ms", [APP], ["huey"]),
     ("and use less memory", "memory | mayu, huey |", "everyday", "mib", [APP], ["mayu", "huey"]),
-    ("Oban enqueues faster", "transaction | Oban |", "transactions", "enqueue", ["Oban"], [OUTBOX]),
     ("PgQueuer drains faster", "committed jobs | PgQueuer |", "transactions", "drain", ["PgQueuer"], [OUTBOX]),
-    ("as does procrastinate", "| PgQueuer, procrastinate, Oban", "transactions", "pickup_ms", [OUTBOX], POSTGRES_PEERS),
+    ("Oban and procrastinate", "PgQueuer, procrastinate, Oban", "transactions", "pickup_ms", [OUTBOX], POSTGRES_PEERS),
     ("more memory", "memory | django-tasks-db, django-tasks-rq |", "everyday", "mib", [DJANGO], DJANGO_PEERS),
     ("dramatiq runs more tasks", "hosted server | dramatiq", "distant", "drain busy", ["dramatiq"], [DJANGO]),
     ("Celery start one sooner", "pickup | huey, Celery |", "distant", "pickup_ms", [DJANGO], ["huey", "Celery"]),
