@@ -19,7 +19,7 @@ from sqlalchemy import (
     func,
     or_,
     select,
-    union,
+    union_all,
 )
 
 from codemojex.play.outbox.outbox import PENDING
@@ -118,7 +118,8 @@ def _is_old(game_id: ColumnElement[Any]) -> ColumnElement[bool]:
 
 
 _DAILIES = rooms.join(games, games.c.room_id == rooms.c.id)
-_SELECT_OTHER_OLD_GAMES = union(
+# For a plain UNION, SQLite 3.54 wants each part sorted, and reads all guesses and notices in the order of their games.
+_SELECT_OTHER_OLD_GAMES = union_all(
     select(guesses.c.game_id).where(is_waiting(), _is_old(guesses.c.game_id)),
     select(notices.c.game_id).where(PENDING, _is_old(notices.c.game_id)),
     select(games.c.id)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import re
 from collections.abc import Iterator
 from typing import Any
 
@@ -71,7 +72,13 @@ async def full_scans(store: Store, sent: Sent, *, as_configured: bool = False) -
 
 
 def _explain_sqlite(tx: Any, statement: str, parameters: Any) -> list[str]:
-    steps = [row.detail for row in tx.exec_driver_sql(f"EXPLAIN QUERY PLAN {statement}", parameters)]
+    def plan(query: str) -> list[str]:
+        return [row.detail for row in tx.exec_driver_sql(f"EXPLAIN QUERY PLAN {query}", parameters)]
+
+    steps = plan(statement)
+    if steps[:1] == ["COMPOUND QUERY"] and re.search(r"\bUNION (?!ALL)", statement):
+        # SQLite 3.54 sorts and merges the parts of every UNION. Older versions do so only for an ORDER BY.
+        steps += plan(f"{statement} ORDER BY 1")
     return [
         step
         for step in steps

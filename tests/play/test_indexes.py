@@ -10,6 +10,7 @@ import pytest
 
 from bench.population import Population, populate
 from codemojex import audit
+from codemojex.audit import changes
 from codemojex.monitoring.queries import backlog
 from codemojex.play.actions.miniapp import games as app_games
 from codemojex.play.actions.miniapp import reviews as app_reviews
@@ -275,6 +276,13 @@ SMALL_TABLES = ("poison", "requests", "bans", "deployment")
 async def test_no_runtime_query_scans_a_whole_table_on_sqlite(sqlite_url, run):
     """SQLite's plans do not depend on the number of rows."""
     assert await _full_scans(sqlite_url, run) == set()
+
+
+@pytest.mark.slow
+async def test_the_audit_finds_what_changed_without_reading_all_guesses_or_notices(sqlite_url):
+    scans = await _full_scans(sqlite_url, lambda table: changes.find(table.store.read, T0))
+
+    assert {step.split()[1] for step, _ in scans} <= {"games"}
 
 
 @pytest.mark.matrix

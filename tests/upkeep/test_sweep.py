@@ -129,6 +129,13 @@ async def test_timed_out_cracked_and_exhausted_games_are_due_for_settlement(stor
     assert await _read(timed, sweep.games_to_settle, T0 + timedelta(seconds=60), "UTC") == []
 
 
+async def test_a_game_that_is_due_for_two_reasons_is_listed_once(store):
+    table = await open_table(store, [ADA], minutes=1)
+    await table.score(*await table.admit((SECRET, ADA)))
+
+    assert await _read(table, sweep.games_to_settle, T0 + timedelta(seconds=60), "UTC") == [table.game.id]
+
+
 async def test_a_scored_guess_without_a_notice_gets_one(table):
     await table.score(*await table.admit((NEAR, ADA), (FAR, ADA)))
     await table.store.transact(lambda tx: tx.execute(delete(schema.notices)))

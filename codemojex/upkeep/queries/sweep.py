@@ -17,7 +17,7 @@ from sqlalchemy import (
     func,
     or_,
     select,
-    union,
+    union_all,
     update,
 )
 
@@ -119,7 +119,7 @@ def games_to_settle(tx: Connection, now: datetime, tz: str) -> list[int]:
     Args:
         tz: DAILY_TZ, the time zone in which a daily puzzle ends.
     """
-    return sorted(tx.scalars(_SELECT_DUE_GAMES, {"now": now, "oldest_day": daily.oldest_day(now, tz)}))
+    return sorted(set(tx.scalars(_SELECT_DUE_GAMES, {"now": now, "oldest_day": daily.oldest_day(now, tz)})))
 
 
 def games_ended_by(tx: Connection, guess_ids: Range) -> list[int]:
@@ -154,7 +154,8 @@ _past_dailies = (
     .where(rooms.c.day < bindparam("oldest_day"))
     .subquery()
 )
-_SELECT_DUE_GAMES = union(
+# For a plain UNION, SQLite 3.54 wants each part sorted, and reads all guesses in the order of their games.
+_SELECT_DUE_GAMES = union_all(
     select(games.c.id).where(times_out_between(last=bindparam("now"))),
     select(_past_dailies.c.id).where(_past_dailies.c.id.is_not(None)),
     select(guesses.c.game_id).where(is_waiting(), _ENDS_ITS_GAME),
