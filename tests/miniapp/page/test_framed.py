@@ -19,6 +19,8 @@ UNSENT_TEXT = "see you at 5"
 BLOCK_STORAGE = """if (window !== top) Object.defineProperty(window, "localStorage", {
   get() { throw new DOMException("Access is denied for this document.", "SecurityError"); },
 });"""
+# A browser reports that a dialog has closed some time after it has hidden it.
+WITHHOLD_CLOSE_EVENTS = 'addEventListener("close", (event) => event.stopPropagation(), true)'
 
 
 @pytest.fixture
@@ -92,6 +94,19 @@ async def test_typing_works_from_the_launch_and_after_the_clients_own_controls(g
     await expect(app.sheet).to_be_hidden()
     await keyboard.press("c")
     await app.has_draft("🍎🍌🍇.")
+
+
+async def test_a_key_that_follows_escape_at_once_is_typed(window):
+    app = await window.launches()
+    await app.button(message_text("app-menu")).click()
+    await expect(app.sheet).to_be_visible()
+    await app.frame.evaluate(WITHHOLD_CLOSE_EVENTS)
+
+    await window.page.keyboard.press("Escape")
+    await window.page.keyboard.press("a")
+
+    await app.has_draft("🍎...")
+    await expect(app.sheet).to_be_hidden()
 
 
 async def test_enter_submits_a_clicked_guess_whichever_button_had_the_focus(window):

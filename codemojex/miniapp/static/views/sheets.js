@@ -27,6 +27,8 @@ export function sheet() {
     "dialog",
     {
       "aria-labelledby": content && "sheet-title",
+      // After Escape, `close` can arrive later than the next key or render. Browsers do not always send `cancel`.
+      oncancel: closeSheet,
       /** @param {Event} event */
       onclose: (event) => /** @type {HTMLDialogElement} */ (event.target).open || closeSheet(),
       /** @param {Event} event A click on the backdrop has the dialog as its target. */
