@@ -8,6 +8,39 @@ from playwright.async_api import expect
 
 from codemojex.bot.handlers import command_table
 from tests.local.telegram.conftest import client
+from tests.local.web.tab import PHONE
+
+# A browser reports a new address some time after the page has set it.
+WITHHOLD_HASH_CHANGES = 'addEventListener("hashchange", (event) => event.stopImmediatePropagation(), true)'
+
+
+async def test_text_typed_right_after_a_switch_is_sent_by_that_person_to_that_chat(windows):
+    ada, tab = await windows.window("Ada"), await windows.window("Cy")
+    await ada.opens("Code breakers")
+    await tab.starts()
+    await tab.sees("Hi, Cy!")
+    await tab.page.evaluate(WITHHOLD_HASH_CHANGES)
+
+    await tab.opens("Code breakers")
+    assert await tab.page.title() == "Code breakers · Cy"
+    await tab.becomes("Bo")
+    await tab.says("Good morning")
+
+    await expect(await ada.sees("Good morning")).to_contain_text("Bo")
+
+
+async def test_the_browsers_back_and_forward_buttons_retrace_the_opened_chats(windows):
+    ada = await windows.window("Ada", size=PHONE)
+    await ada.opens("Code breakers")
+    await ada.page.get_by_role("button", name="Back to chats").click()
+    await ada.opens("codemojex")
+
+    await ada.page.go_back()
+    await expect(ada.log).to_be_hidden()
+    await ada.page.go_back()
+    await expect(ada.page).to_have_title("Code breakers · Ada")
+    await ada.page.go_forward()
+    await expect(ada.log).to_be_hidden()
 
 
 async def test_a_deep_link_in_a_message_joins_a_room_as_in_telegram(windows):

@@ -61,7 +61,6 @@ function fillInChosenChat(anchor, text) {
       label: chat.title,
       face: { id: chat.id, name: chat.title },
       run: () => {
-        store.go(store.me, chat.id);
         go(store.me, chat.id);
         composer.fill(text);
       },
@@ -121,10 +120,11 @@ function chatAfterSwitch(person) {
 
 let pendingRoute = null; // a new chat to open as soon as it appears in the store
 
+/** Switch at once. Setting `location.hash` would switch later, and the next keys would reach the old chat. */
 function go(me, chatId) {
   const hash = chatId === null ? `#${me}` : `#${me}/${chatId}`;
-  if (location.hash === hash) applyRoute();
-  else location.hash = hash;
+  if (location.hash !== hash) history.pushState(null, "", hash);
+  applyRoute();
 }
 
 /** Switch to the person and chat that the URL names. */
@@ -239,7 +239,7 @@ document.addEventListener("keydown", (event) => {
   const noOverlay = !document.querySelector("dialog[open], .menu");
   if (event.key === "Escape" && noOverlay && document.activeElement?.id !== "text") composer.focus();
 });
-byId("back").addEventListener("click", () => (location.hash = `#${store.me}`));
+byId("back").addEventListener("click", () => go(store.me, null));
 byId("open-app").addEventListener("click", () => sheets.launch());
 byId("new").addEventListener("click", openNewMenu);
 byId("newcomer").addEventListener("click", () => createPerson({}));
