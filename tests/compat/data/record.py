@@ -1,11 +1,13 @@
 """Have a release write the data that every later version must open.
 
-    sqlite/, postgresql/  only if the release has changed a table; see test_unfrozen_databases.py
+    sqlite/, postgresql/  only if the release has changed a table
         database.gz       months of games, crashed with work in flight (recorders/history.py)
         queue.json        the game's queues at that moment
         report.json.gz    the players' exports, and what they saw when the release restarted (recorders/restart.py)
         backup.gz         the output of `codemojex backup`
         backup-pooled.gz  the same behind PgBouncer, for PostgreSQL only
+    backups/              only if it has changed no table
+        sqlite/, postgresql/  the same backup files, which the release made of the last frozen database
     emq/
         queue.json        jobs in every state (recorders/jobs.py)
         report.json       their ids
@@ -19,7 +21,7 @@
 
 From 0.9.0, each JSON file is stored compressed, with ``.gz`` added to its name. `recordings.read` finds either form.
 
-Recording needs PostgreSQL, and for the game's database PgBouncer.
+Recording needs PostgreSQL and PgBouncer.
 """
 
 from __future__ import annotations
@@ -47,7 +49,7 @@ from typing import Any
 from codemojex.testing.servers import postgres_database
 from emq.testing import queue_server
 from tests.compat.data import completeness, database_dump, queue_dump
-from tests.compat.data.recordings import DOWNTIME, data_of, has_database, read, read_json
+from tests.compat.data.recordings import DOWNTIME, data_of, last_with_database, read, read_json
 from tests.compat.data.rows import as_text, losses, read_tables
 from tests.compat.data.scrub import scrub, scrub_tracebacks, traces
 from tests.compat.frozen import RELEASES
@@ -76,16 +78,19 @@ def record(python: Path, source: Path, target: Path) -> None:
     Raises:
         RuntimeError: a server is unavailable, one of the release's programs failed, or the recording is incomplete.
     """
+    if PGBOUNCER is None:
+        raise RuntimeError("recording needs PgBouncer: install it")
     databases = {"sqlite": sqlite_database, "postgresql": partial(postgres_database, postgres_server())}
     with tempfile.TemporaryDirectory(prefix="record-") as folder:
         release = Release(python.absolute(), source.absolute(), Path(folder))
         shutil.copytree(RECORDERS, release.scratch / "recorders")
-        if _has_changed_a_table(release):
-            if PGBOUNCER is None:
-                raise RuntimeError("recording needs PgBouncer: install it")
-            for kind, new_database in databases.items():
-                _record_history(release, new_database, target / kind)
+        last_frozen = data_of(last_with_database(RELEASES[-1]))
+        has_changed_a_table = _has_changed_a_table(release, last_frozen)
         for kind, new_database in databases.items():
+            if has_changed_a_table:
+                _record_history(release, new_database, target / kind)
+            else:
+                _record_backups_of(last_frozen / kind, release, new_database, target / "backups" / kind)
             for recorder in ("sqlalchemy_outbox", "django_outbox"):
                 _record_outbox(release, recorder, new_database, target / recorder / kind)
         _record_jobs(release, target / "emq")
@@ -154,10 +159,9 @@ def _finish(process: subprocess.Popen[str], stdin: str = "") -> str:
     return output
 
 
-def _has_changed_a_table(release: Release) -> bool:
-    *_, last_frozen = filter(has_database, RELEASES)
+def _has_changed_a_table(release: Release, last_frozen: Path) -> bool:
     with sqlite_database() as url:
-        database_dump.load(read(data_of(last_frozen) / "sqlite/database.gz"), url)
+        database_dump.load(read(last_frozen / "sqlite/database.gz"), url)
         before = database_dump.sqlite_schema(url)
         release.run("codemojex", "db", "upgrade", DATABASE_URL=url)
         return database_dump.sqlite_schema(url) != before
@@ -176,16 +180,28 @@ def _record_history(release: Release, new_database: NewDatabase, target: Path) -
         scrub(url, datetime.fromisoformat(report["stopped_at"]))
         refuse(completeness.unused_columns(url), "no scene in recorders/ uses these columns")
         compress(database_dump.dump(url), target / "database.gz")
-        _record_backup(release, url, target / "backup.gz")
-        if url.startswith("postgresql"):
-            with tempfile.TemporaryDirectory() as folder, pooler(url, Path(folder)) as pooled:
-                _record_backup(release, pooled(url), target / "backup-pooled.gz")
+        _record_backups(release, url, target)
 
     report["restarts"] = [_restart(release, new_database, target, downtime) for downtime in _DOWNTIMES]
     for restart in report["restarts"]:
         missing = completeness.kinds_never_pending(tables, restart["delivered"])
         refuse(missing, "recorders/in_flight.py leaves no pending notice of these kinds")
     compress(json.dumps(report, ensure_ascii=False, indent=1).encode(), target / "report.json.gz")
+
+
+def _record_backups_of(frozen: Path, release: Release, new_database: NewDatabase, target: Path) -> None:
+    """Have the release upgrade an earlier release's frozen database, and back it up."""
+    with new_database() as url:
+        database_dump.load(read(frozen / "database.gz"), url)
+        release.run("codemojex", "db", "upgrade", DATABASE_URL=url)
+        _record_backups(release, url, target)
+
+
+def _record_backups(release: Release, database_url: str, target: Path) -> None:
+    _record_backup(release, database_url, target / "backup.gz")
+    if database_url.startswith("postgresql"):
+        with tempfile.TemporaryDirectory() as folder, pooler(database_url, Path(folder)) as pooled:
+            _record_backup(release, pooled(database_url), target / "backup-pooled.gz")
 
 
 def _record_backup(release: Release, database_url: str, target: Path) -> None:

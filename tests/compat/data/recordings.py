@@ -32,6 +32,12 @@ def has_database(release: str) -> bool:
     return (data_of(release) / "sqlite").exists()
 
 
+def last_with_database(release: str) -> str:
+    """Return the latest release with a frozen database, up to and including this one. It has the same tables."""
+    *_, last = filter(has_database, RELEASES[: RELEASES.index(release) + 1])
+    return last
+
+
 def as_parameters(releases: Iterable[str]) -> list[Any]:
     """Return releases as test parameters. The data of the last one is checked at every landing."""
     names = list(releases)
