@@ -111,7 +111,7 @@ if TYPE_CHECKING:
     from .queue.repair import Orphan
     from .queue.views import Ages, DeadLetter, Failure, State, Throughput
 
-__version__ = "0.11.0"  # the Codemojex game reports this version too
+__version__ = "0.12.0"  # the Codemojex game reports this version too
 
 sys.meta_path.insert(0, AliasImporter(ALIASES))  # keeps earlier releases' imports working
 

@@ -65,7 +65,7 @@ def db_downgrade(
         typer.Option(
             "--to",
             metavar="VERSION",
-            help="The version to return to: 0.10.0, 0.9.0, 0.8.0, 0.7.0, 0.6.0, 0.5.0, 0.4.0, 0.3.0, 0.2.0 or 0.1.0.",
+            help="The version to return to, from 0.1.0 to 0.11.0.",
         ),
     ] = "0.1.0",
     yes: Annotated[bool, typer.Option("--yes", "-y", help="Skip the confirmation prompt.")] = False,

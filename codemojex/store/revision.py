@@ -78,6 +78,7 @@ RELEASE_REVISIONS = {
     "0.8.0": "0041",
     "0.9.0": "0041",
     "0.10.0": "0041",
+    "0.11.0": "0041",
 }
 """The versions that `downgrade` can return to, with their revisions."""
 _FIRST_REVISION_WITH_POINTS = "0025"

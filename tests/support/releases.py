@@ -21,7 +21,7 @@ from codemojex.store import revision
 from tests.support.requirements import missing
 
 ROOT = Path(__file__).parents[2]
-PREVIOUS_COMMIT, PREVIOUS_VERSION = "904c78c1", "0.10.0"
+PREVIOUS_COMMIT, PREVIOUS_VERSION = "090e9552", "0.11.0"
 """The latest release: the only one that the working tree must be able to run beside."""
 
 
