@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from functools import cache, partial
 from typing import Any
 
+from codemojex.bot.buttons import COMMANDS as OLD_BUTTONS
 from codemojex.bot.handlers import command_table
-from codemojex.compat.buttons import COMMANDS as OLD_BUTTONS
 from codemojex.play.outbox.buttons import MAX_CALLBACK_BYTES, ButtonAction
 from tests.support.intake import ADA, BOT_ID, BOT_NAME, FRUIT, IntakeHarness, Raw, chat_of, person
 

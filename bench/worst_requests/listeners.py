@@ -174,7 +174,7 @@ async def _local_server_requests(stack: contextlib.AsyncExitStack, game: Game) -
     page, telegram = urlsplit(site.url), urlsplit(game.telegram.url)
     post = partial(Request, method="POST", body_bytes=bodies.MAX_BYTES)
     return [
-        Request("local page", page.port, "GET", "/js/telegram-web-app.js"),
+        Request("local page", page.port, "GET", f"{page.path}static/js/app.js"),
         Request("local page", page.port, "GET", f"{page.path}events", query={"after": "0", "life": ""}),
         post(
             "local page", page.port, path=f"{page.path}do/say", fields={"person": 0, "chat": 0, "text": "a"}

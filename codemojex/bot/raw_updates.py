@@ -10,7 +10,7 @@ import json
 from datetime import UTC, datetime
 from typing import Any, TypeGuard
 
-from codemojex.compat import buttons
+from codemojex.bot import buttons
 from codemojex.game.parsing import MAX_CODE_POINTS, extract_emojis
 from codemojex.play.admission.batches import PlainMessage
 from codemojex.play.admission.updates import UpdateKey

@@ -216,7 +216,8 @@ class Webhook:
             return
         self.checked_at = time.monotonic()
         self.last_error = self._delivery_error(info)
-        # An earlier release resets the limit when it starts. Registering clears Telegram's record of a delivery error.
+        # A call of setWebhook by hand or by another program resets the limit. It is restored only while there is no
+        # delivery error, because registering clears Telegram's record of that error.
         if not self.last_error and info.max_connections not in (None, _max_connections()):
             await self._register_with_retry()
 

@@ -32,7 +32,7 @@ def queues_modified_by_command(words: Sequence[str]) -> list[str]:
     """Return the names of the queues that an `emq` command line might modify on the configured server."""
     subcommand, *arguments = words
     options = {word.partition("=")[0] for word in arguments}
-    # `repeats --cancel` is not checked, because 0.5.0 accepted it for any queue.
+    # `repeats --cancel` is not checked, because docs/operating/deploy.md allows it for any queue.
     if (subcommand in _READ_ONLY_COMMANDS and "--run" not in options) or "--url" in options:
         return []
     return [word for word in arguments if is_queue_name(word) and not word.startswith("--")]

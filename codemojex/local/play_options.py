@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
@@ -25,14 +23,6 @@ from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.texts import Texts
 from codemojex.texts.console import console
 from codemojex.texts.symbols import vocabulary
-
-# Maps each --keyboard value of early 0.1.0 to the equivalent current level. None means that the option was omitted.
-_LEGACY_LEVELS = {
-    None: Level.HARD,
-    Level.EASY: Level.NORMAL,
-    Level.NORMAL: Level.HARD,
-    Level.HARD: Level.EXPERT,
-}
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,29 +64,8 @@ def read_options(options: PlayOptions) -> GameSetup:
     defaults = RequestedOptions(given_level, Mode(options.mode), options.theme)
     if not options.secret:
         return GameSetup(defaults, keyboard(options.theme, given_level or Level.FIRST), None)
-    board, secret = _parse_current_or_legacy_secret(options, given_level)
+    board, secret = _parse_secret(options, given_level)
     return GameSetup(replace(defaults, level=board.level), board, secret)
-
-
-def _parse_current_or_legacy_secret(
-    options: PlayOptions, given_level: Level | None
-) -> tuple[Keyboard, tuple[str, ...]]:
-    """Parse the secret. If it is invalid, retry with the options interpreted as in early 0.1.0."""
-    try:
-        return _parse_secret(options, given_level)
-    except BadSettings:
-        if given_level in _LEGACY_LEVELS:
-            spaced_letters = " ".join(options.secret)
-            for secret in (options.secret, _split_non_names_into_letters(options.secret), spaced_letters):
-                with contextlib.suppress(BadSettings):
-                    return _parse_secret(replace(options, secret=secret), _LEGACY_LEVELS[given_level])
-        raise
-
-
-def _split_non_names_into_letters(secret: str) -> str:
-    """Split each word that is not a symbol's full name into letters, so that "ban" means b, a, n and not "banana"."""
-    names = {word for name in vocabulary().names for word in name.split()}
-    return re.sub("[a-z]+", lambda word: word[0] if word[0] in names else " ".join(word[0]), secret.lower())
 
 
 def _parse_secret(options: PlayOptions, given_level: Level | None) -> tuple[Keyboard, tuple[str, ...]]:

@@ -33,7 +33,7 @@ class Site:
     Attributes:
         prefix: the decoded path of ``url``, without slashes at either end.
         files: the files, keyed by their path relative to ``url``. The page's path is empty. The page uses only hashed
-            paths; the others serve API clients and pages of version 0.2.0.
+            paths; the others serve other clients of the API.
     """
 
     def __init__(self, url: str, host: str | None = None, chat_link: str = "https://t.me/") -> None:

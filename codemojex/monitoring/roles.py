@@ -117,8 +117,8 @@ def read_roles(tx: Connection) -> list[RoleStatus]:
         if processes:
             state = _role_state(processes, now)
         elif tx.scalar(select(_PAST_ACTIVITY_BY_ROLE[role])):
-            # The role has done work but sent no heartbeat. It may still be running, because earlier releases and
-            # programs that embed `ScoreWorker` send no heartbeats.
+            # The role has done work but sent no heartbeat. It may still be running, because programs that embed
+            # `ScoreWorker` send no heartbeats.
             state = RoleState.UNKNOWN
         else:
             state = RoleState.DOWN if bot_started else RoleState.NOT_STARTED

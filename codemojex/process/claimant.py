@@ -18,13 +18,13 @@ class Claimant:
 
     It is identified by its bot's id, which stays the same after a token change, a restore or a move to a new database.
 
-    Earlier releases recorded no owner of a folder or queue. The other attributes help to infer one.
+    A folder or queue from an old release has no recorded owner. The other attributes help to infer one.
 
     Attributes:
         bot_id: the id of the bot that owns the database, or else the id in the bot token. None if neither is known.
         has_database: the database exists and could be read.
         is_new: no bot or player has used the database, so the deployment cannot have any jobs.
-        is_stopped: no worker or notifier is running. False if unknown, as for version 0.1.0, which has no heartbeats.
+        is_stopped: no worker or notifier is running.
     """
 
     bot_id: int | None
@@ -37,9 +37,8 @@ def read_claimant(tx: Connection, token_bot_id: int | None) -> Claimant:
     """Describe the deployment that uses this database. This works at any schema revision."""
     usage = read_usage(tx, count_up_to=1)
     roles = read_roles(tx) if inspect(tx).has_table(schema.heartbeats.name) else []
-    is_new = not usage.is_used
     # Ignore the bot role: it claims no jobs, and its heartbeat still looks alive for a while after a failed start.
     is_running = any(status.live for status in roles if status.role is not Role.BOT)
-    has_worker_heartbeats = any(status.role is Role.WORKER and status.processes for status in roles)
-    is_stopped = not is_running and (is_new or has_worker_heartbeats)
-    return Claimant(usage.bot_id or token_bot_id, has_database=True, is_new=is_new, is_stopped=is_stopped)
+    return Claimant(
+        usage.bot_id or token_bot_id, has_database=True, is_new=not usage.is_used, is_stopped=not is_running
+    )

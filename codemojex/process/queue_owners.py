@@ -7,19 +7,17 @@ The record is one of the queue's own keys: it is in the queue's cluster slot, th
 
 from __future__ import annotations
 
-import secrets
 from collections.abc import Iterable
 
 import emq
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.process.claimant import Claimant
 from codemojex.scoring.guess_lanes import shard_names
-from emq.connection.resp import checked
-from emq.keys import Keyspace, Script
+from emq.keys import Keyspace
 
 # Claims a queue that has no owner, or that was claimed later than `since`. Returns the owner, the time of the owner's
 # claim, and whether this call wrote the record.
-_CLAIM_SCRIPT = Script.of(
+_CLAIM_SCRIPT = emq.Script.of(
     "claim_queue",
     """
 local key, bot, since = KEYS[1], ARGV[1], tonumber(ARGV[2])
@@ -73,7 +71,7 @@ class QueueOwners:
         """Check that the claimant may use ``names``, which default to its own queues. No job is touched.
 
         Raises:
-            ForeignQueue: a queue has another owner, or has none but is evidently in use by another deployment.
+            ForeignQueue: a queue has another owner, or has none but holds another deployment's jobs.
         """
         for name in self.names if names is None else names:
             owner = await self._conn.command("HGET", _owner_key(name), "bot")
@@ -111,26 +109,11 @@ class QueueOwners:
             raise ForeignQueue(self._settings, f"{name} belongs to bot {owner}, but {own_identity}", owner)
 
     async def _check_unowned(self, name: str, claimant: Claimant) -> None:
-        """Raise `ForeignQueue` if the queue seems to be in use by an earlier release, which records no owner."""
+        """Raise `ForeignQueue` if a queue without a recorded owner holds jobs that cannot be the claimant's."""
         if claimant.is_new:
             counts = await self._conn.queue(name).counts()
             if counts.waiting + counts.active + counts.scheduled + counts.dead:
                 raise ForeignQueue(self._settings, f"{name} holds jobs that are not in this database")
-        # Skip the guess queue: it may be served by a program that embeds `ScoreWorker` and sends no heartbeats.
-        is_internal = name in (self._settings.notify_queue, self._settings.coach_queue)
-        if claimant.is_stopped and is_internal and await self._has_idle_worker(name):
-            raise ForeignQueue(self._settings, f"{name} has a running worker that uses another database")
-
-    async def _has_idle_worker(self, name: str) -> bool:
-        """Return whether an idle worker is waiting on the queue.
-
-        Push a wake token and try to remove it again. If it is already gone, an idle worker has consumed it.
-        """
-        key, token = Keyspace(name).own_wake, secrets.token_hex(8)
-        _, removed_count = map(
-            checked, await self._conn.pipeline([("LPUSH", key, token), ("LREM", key, 1, token)])
-        )
-        return not removed_count
 
 
 def _owner_key(queue: str) -> str:

@@ -167,7 +167,7 @@ class SharedClock:
     def _recorded_time(self, tx: Connection) -> datetime | None:
         """Return the game's time when a process last ran; None if none has recorded it."""
         recorded_at: datetime | None = tx.scalar(select(deployment.c.written_at))
-        # Earlier releases do not keep `written_at` current, but they do timestamp the updates that they process.
+        # In a database from an old release, `written_at` can be older than the last update that was processed.
         last_update_at: datetime | None = tx.scalar(_SELECT_LAST_UPDATE_TIME)
         return (
             last_update_at

@@ -23,7 +23,6 @@ from sqlalchemy.exc import TimeoutError as PoolTimeout
 from sqlalchemy.pool import AsyncAdaptedQueuePool
 from sqlalchemy.util import greenlet_spawn
 
-from codemojex.compat.transactions import run_async
 from codemojex.concurrency.retry import Retry
 from codemojex.store import changes, postgres
 from codemojex.store.driver_errors import (
@@ -323,7 +322,8 @@ class Store:
                 changes.collect(tx, mode.changed)
             result = run_in_thread(fn, tx) if mode.long and self._is_sqlite else fn(tx)
             if isinstance(result, CoroutineType):
-                result = run_async(fn, tx, result)
+                result.close()  # its statements have not run, so a commit would report work that was never done
+                raise TypeError("A transaction function must be a plain function, not an `async def`.")
             if mode.writes:
                 self._send_commit(transaction)
         if self._files and mode.writes and not self._files.are_unchanged(tx.info):

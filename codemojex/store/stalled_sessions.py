@@ -30,8 +30,8 @@ _CHECK_INTERVAL_S = postgres.LOCK_TIMEOUT_S / 4
 
 # An idle transaction is ended only if it is the game's, because any other may be an operator's work in psql.
 # A migration, a restore or a copy may pause for any length of time, and must not be ended. Each is recognized by its
-# locks, because earlier releases do not name their sessions: a migration holds its advisory lock, and the others lock
-# whole tables, which the game's transactions never do.
+# locks, whatever its session is called: a migration holds its advisory lock, and the others lock whole tables,
+# which the game's transactions never do.
 _SELECT_STALLED_BLOCKERS = text(r"""
 WITH own AS (
   SELECT *, application_name IN (current_setting('application_name'), :pooled_name) AS is_game

@@ -133,7 +133,7 @@ class RemoteSetup:
         body: Raw = {"text": text} if chat_id == person_id else {"text": text, "chat": chat_id}
         if reply_to is not None:
             body["reply_to"] = reply_to.message_id
-        return int((await self._request("POST", f"people/{person_id}/say", body))["message_id"])
+        return int((await self._request("POST", f"people/{person_id}/send", body))["message_id"])
 
     async def receive(self) -> AsyncIterator[BotMessage]:
         since = int((await self._request("GET", "events?since=-1"))["next"])

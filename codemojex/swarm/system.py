@@ -213,7 +213,7 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
             raise BadSettings("--database belongs to a real bot; give the swarm a database of its own.")
         queue, server = await stack.enter_async_context(connections.open_queue_server(settings))
         try:
-            await QueueOwners(queue, settings).check(Claimant(None, is_stopped=True))
+            await QueueOwners(queue, settings).check(Claimant(None))
         except ForeignQueue as error:
             raise BadSettings(
                 f"--redis is in use: {error.cause}. Give the swarm a server of its own."

@@ -13,7 +13,7 @@ def find_button(wanted: str, messages: Sequence[Message], chat_title: str) -> tu
     """Return the newest message with the button, and the button's callback data.
 
     A label or whole callback data takes precedence over the first words of a command. "/daily" also means Play on a
-    group's post, which had that callback data until 0.7.0.
+    group's post, as docs/testing.md shows.
 
     Raises:
         CannotDo: no message has the button, or the command fits several buttons of one message.

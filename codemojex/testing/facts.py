@@ -10,7 +10,6 @@ from itertools import compress
 
 from sqlalchemy import BigInteger, ColumnElement, Connection, String, bindparam, exists, func, or_, select
 
-from codemojex.compat.transactions import awaitable_in_async
 from codemojex.store.predicates import is_crack, is_waiting
 from codemojex.store.schema import (
     AnySelect,
@@ -101,12 +100,6 @@ class StoredFinish:
     won: bool
 
 
-# Backward-compatible aliases for the names used in early 0.1.0.
-Played = StoredGame
-Guessed = StoredGuess
-Finished = StoredFinish
-
-
 _ROOM_COLUMNS = ("kind", "chat_id", "thread_id", "code", "day")
 _SELECT_ALL_GAMES = (
     select(*((rooms if name in _ROOM_COLUMNS else games).c[name] for name in StoredGame.__dataclass_fields__))
@@ -115,13 +108,11 @@ _SELECT_ALL_GAMES = (
 )
 
 
-@awaitable_in_async
 def all_games(tx: Connection) -> list[StoredGame]:
     """Return all games, oldest first."""
     return [StoredGame(*row) for row in tx.execute(_SELECT_ALL_GAMES)]
 
 
-@awaitable_in_async
 def guesses_of(tx: Connection, game_id: int) -> list[StoredGuess]:
     """Return a game's guesses in admission order."""
     query = select(*(guesses.c[name] for name in StoredGuess.__dataclass_fields__))
@@ -129,7 +120,6 @@ def guesses_of(tx: Connection, game_id: int) -> list[StoredGuess]:
     return [StoredGuess(**row._mapping) for row in tx.execute(query)]
 
 
-@awaitable_in_async
 def finishes_of(tx: Connection, game_id: int) -> list[StoredFinish]:
     """Return the players' results in a closed game, best first."""
     columns = [players.c.first_name.label("name"), *(finishes.c[name] for name in _FINISH_COLUMNS)]
@@ -138,20 +128,17 @@ def finishes_of(tx: Connection, game_id: int) -> list[StoredFinish]:
     return [StoredFinish(**row._mapping) for row in tx.execute(query)]
 
 
-@awaitable_in_async
 def any_unqueued(tx: Connection) -> bool:
     """Return whether any guess that awaits scoring has not been marked as enqueued."""
     return tx.execute(select(exists().where(is_waiting(), guesses.c.enqueued_at.is_(None)))).scalar_one()
 
 
-@awaitable_in_async
 def crackers_of(tx: Connection) -> set[tuple[int, int]]:
     """Return (player id, game id) for every correct guess."""
     query = select(guesses.c.player_id, guesses.c.game_id).join(games, games.c.id == guesses.c.game_id)
     return {(row.player_id, row.game_id) for row in tx.execute(query.where(is_crack()))}
 
 
-@awaitable_in_async
 def finishers_of(tx: Connection) -> set[tuple[int, int]]:
     """Return (player id, game id) for each player who cracked a game or used all guesses in a daily puzzle."""
     out_of_guesses = (rooms.c.day.is_not(None)) & (func.count(guesses.c.points) >= games.c.guess_limit)
@@ -195,14 +182,12 @@ def daily_finish_times(tx: Connection) -> dict[tuple[int, int], datetime]:
     return {(row.player_id, row.game_id): row.admitted_at for row in tx.execute(query)}
 
 
-@awaitable_in_async
 def board_of(tx: Connection, game_id: int) -> int | None:
     """Return the id of the message that shows a group game's board, if any."""
     query = select(cards.c.message_id).where(cards.c.game_id == game_id, cards.c.kind == "board")
     return tx.execute(query).scalars().first()
 
 
-@awaitable_in_async
 def mentions_of(tx: Connection, telegram_id: int) -> list[str]:
     """Return each ``table.column`` that contains this Telegram id, as a value or inside text."""
     names, query = _mention_search()

@@ -27,7 +27,6 @@ from codemojex.testing.transcript import Transcript
 from codemojex.testing.waiting import until_none
 from codemojex.testing.whereabouts import Whereabouts
 from codemojex.upkeep.queries import sweep
-from emq.compat.calls import argument_aliases
 
 _AnyChat = TypeVar("_AnyChat", bound=Chat)
 
@@ -227,7 +226,6 @@ class Game:
         assert not errors, f"the log has errors: {errors}"
         await self.miniapps.ends_well(self.log.stream.getvalue())
 
-    @argument_aliases(seat="who")
     def waits_for(self, press: str, who: Participant) -> None:
         """Make `rest` wait for the answer to this button press, and store that answer in ``who.toast``."""
         self._press_ids.append(press)

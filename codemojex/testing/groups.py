@@ -35,7 +35,6 @@ class SharedChat(Chat):
         super().__init__(game, group.id, title, 0 if topic is None else topic.id)
         self._group, self._topic = group, topic
         self.participants: dict[str, Participant] = {}
-        self.seats = self.participants  # a backward-compatible alias from early 0.1.0
 
     @property
     def group(self) -> TelegramGroup:
@@ -63,8 +62,6 @@ class SharedChat(Chat):
         """Return a new participant in this chat for a person who is already a member of the Telegram group."""
         participant = self.participants[alone.name] = Participant(self._game, alone.person, self, alone)
         return participant
-
-    sit = add  # a backward-compatible alias from early 0.1.0
 
     async def board(self) -> str:
         """Return the current text of the last game's board.

@@ -23,8 +23,8 @@ _DAILY = "daily"
 _ROOM_PREFIX = "r_"
 _CHALLENGE_PREFIX = "c_"
 _GROUP_PREFIX = "g_"
-_POST_PREFIX = "daily_g_"  # earlier releases read this as a link to the daily with a damaged friend token
-# 0.7.0 takes this for part of a damaged token, and opens the daily unlisted. No real token starts with a letter.
+_POST_PREFIX = "daily_g_"  # links with this prefix are in players' chats, so it must not change
+# Marks a link that joins the group's contest. It cannot be mistaken for a token, which never starts with a letter.
 _JOIN_MARKER = "join_"
 _CHALLENGE_PAYLOAD = re.compile(r"c_[A-Za-z0-9]{1,12}")
 _ROOM_PAYLOAD = re.compile(r"r_([A-Za-z0-9]{1,12})")

@@ -254,7 +254,7 @@ async def test_webhook_is_registered_again_only_if_its_connection_limit_was_chan
     async with plain_http_bot(telegram.token, f"{telegram.url}/bot") as bot:
         webhook = Webhook(bot, FakeIntake().handle, address)
         webhook.is_set = True
-        await bot.set_webhook(address.url, secret_token=SECRET)  # as an earlier release does
+        await bot.set_webhook(address.url, secret_token=SECRET)  # without a connection limit
 
         for _ in range(2):
             await webhook.compare(await bot.get_webhook_info())

@@ -57,7 +57,7 @@ async def test_commands_that_change_jobs_refuse_another_bots_queue(run, taken, q
 
 
 @on_sqlite
-async def test_cancelling_a_repeat_reaches_any_queue_as_in_0_5_0(run, taken, queue):
+async def test_cancelling_a_repeat_reaches_any_queue(run, taken, queue):
     repeats = taken.queue(queue).repeats
     await repeats.every("digest", 60_000, b"")
 

@@ -4,9 +4,9 @@ import importlib
 import sys
 
 import pytest
+from codemojex.compat.aliases import ALIASES as GAME_ALIASES
 
 import emq
-from codemojex.compat.aliases import ALIASES as GAME_ALIASES
 from emq.compat.aliases import ALIASES as EMQ_ALIASES
 
 

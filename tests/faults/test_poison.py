@@ -59,7 +59,7 @@ async def test_invalid_job_is_dead_lettered_with_a_reason_and_blocks_no_other_jo
     id, before = emq.mint("JOB"), await failed(stage, queue)
 
     async with await emq.connect(stage.server.url) as conn:
-        await emq.Jobs(conn, queue).enqueue(id, payload)
+        await emq.Queue(conn, queue).enqueue(id, payload)
     sent = [await player.guess() for _ in range(3)]
 
     await wait_until_delivered(stage, sent)

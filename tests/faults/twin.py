@@ -301,7 +301,7 @@ class Walk:
         self.flows: list[Flow] = []
         self.steps = 0
         self._conn = conn
-        self._jobs = emq.Jobs(conn, queue)
+        self._jobs = emq.Queue(conn, queue)
         self._admin = conn.queue(queue).admin
         self._base = f"emq:{{{queue}}}:"
 

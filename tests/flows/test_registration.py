@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from codemojex.bot.buttons import COMMANDS as OLD_BUTTONS
 from codemojex.bot.handlers import command_table
-from codemojex.compat.buttons import COMMANDS as OLD_BUTTONS
 from codemojex.play.outbox.buttons import ButtonAction, Tap, tap_data
 from codemojex.play.people.players import is_known
 

@@ -75,7 +75,7 @@ async def test_malformed_wakeup_is_dead_lettered_and_the_others_are_processed(
     valkey_url: str, queue: str
 ) -> None:
     async with await emq.connect(valkey_url) as conn, running_intake(conn, queue) as woken:
-        await emq.Jobs(conn, queue).enqueue_many(
+        await emq.Queue(conn, queue).enqueue_many(
             [
                 (emq.mint("JOB"), notice_payload(5)),
                 (emq.mint("JOB"), b"\xff not json"),
@@ -127,7 +127,7 @@ async def test_wakeups_enqueued_without_a_lane_by_an_earlier_version_are_process
     valkey_url: str, queue: str
 ) -> None:
     async with await emq.connect(valkey_url) as conn:
-        await emq.Jobs(conn, queue).enqueue(emq.mint("JOB"), notice_payload(5))
+        await emq.Queue(conn, queue).enqueue(emq.mint("JOB"), notice_payload(5))
         assert await announce(emq.Lanes(conn, queue), new_refs([6]))
 
         async with running_intake(conn, queue) as woken:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 from datetime import UTC, datetime
 
 import pytest
@@ -11,7 +10,6 @@ from structlog.testing import capture_logs
 
 import emq
 from codemojex.config.settings import Settings, read_settings
-from codemojex.outbound.wakeups import NoticeIntake
 from codemojex.process.claimant import Claimant, read_claimant
 from codemojex.process.connections import Connections
 from codemojex.process.queue_guard import QueueGuard
@@ -127,28 +125,7 @@ async def test_an_unowned_queue_with_jobs_is_refused_only_to_a_new_database(conn
     assert (await conn.queue(queue).counts()).waiting == 1
 
 
-async def test_an_empty_unowned_queue_is_refused_while_another_deployment_serves_it(real_server_url, queue):
-    async with await emq.connect(real_server_url) as conn:
-        owners = QueueOwners(conn, named(queue))
-        await owners.check(NEWCOMER)
-        notifier = NoticeIntake(conn, f"{queue}.notify", lambda chats, priority: None)
-        running = asyncio.create_task(notifier.run())
-
-        async def is_refused() -> bool:
-            with contextlib.suppress(ForeignQueue):
-                await owners.check(Claimant(TEST, is_stopped=True))
-                return False
-            return True
-
-        try:
-            await until(is_refused, "the idle notifier is noticed", within_s=30)
-            await owners.check(Claimant(LIVE, is_stopped=False))
-        finally:
-            notifier.stop()
-            await running
-
-
-async def test_read_claimant_detects_a_stopped_deployment_only_from_its_heartbeats(store):
+async def test_read_claimant_detects_a_running_deployment_from_its_heartbeats(store):
     async def claimant_after(state: ProcessState | None, role: Role = Role.WORKER) -> Claimant:
         now = datetime.now(UTC)
         reports = [Heartbeat("p", role, "host", 1, "0.2.0", state, "", now, now)] if state else []
@@ -157,7 +134,7 @@ async def test_read_claimant_detects_a_stopped_deployment_only_from_its_heartbea
 
     assert await claimant_after(None) == Claimant(TEST, has_database=True, is_new=True, is_stopped=True)
     await store.transact(lambda tx: deployment.claim_owner(tx, LIVE))
-    assert await claimant_after(None) == Claimant(LIVE, has_database=True, is_stopped=False)
+    assert await claimant_after(None) == Claimant(LIVE, has_database=True, is_stopped=True)
     assert await claimant_after(ProcessState.RUNNING) == Claimant(LIVE, has_database=True, is_stopped=False)
     assert await claimant_after(ProcessState.STOPPED) == Claimant(LIVE, has_database=True, is_stopped=True)
     assert (await claimant_after(ProcessState.STARTING, Role.BOT)).is_stopped

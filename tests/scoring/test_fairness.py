@@ -40,7 +40,7 @@ class FifoQueue:
     """Enqueues all guesses in one FIFO queue, as versions without lanes did."""
 
     def __init__(self, conn: emq.Connector, queue: str) -> None:
-        self._jobs = emq.Jobs(conn, queue)
+        self._jobs = emq.Queue(conn, queue)
 
     async def enqueue_many(self, jobs: Sequence[GuessJob]) -> list[emq.Verdict]:
         return await self._jobs.enqueue_many([(job.id, job.payload) for job in jobs])

@@ -53,7 +53,7 @@ PROBES = {
     "reads everything": _http_request("GET", "/control/events?since=0"),
     "guesses a token": _http_request("GET", "/control/x/people"),
     "creates a user": _http_request("POST", "/control/people", '{"name": "Eve"}'),
-    "is another page": _http_request("POST", "/control/people/1/say", "{}", Origin="http://evil.example"),
+    "is another page": _http_request("POST", "/control/people/1/send", "{}", Origin="http://evil.example"),
     "is another bot": _http_request("GET", "/bot1:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa/getUpdates"),
     "has no token": _http_request("GET", "/bot/getUpdates"),
     "reads a session": _http_request("GET", "/api/session"),

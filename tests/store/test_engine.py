@@ -405,3 +405,11 @@ async def test_a_reader_cannot_write_on_postgresql(postgres_url):
         await store.read(lambda tx: _add_players(tx, ADA))
     assert await _names(store) == []
     await store.aclose()
+
+
+async def test_an_async_transaction_function_is_refused(store):
+    async def work(tx):
+        tx.execute(text("SELECT 1"))
+
+    with pytest.raises(TypeError, match="plain function"):
+        await store.transact(work)

@@ -34,7 +34,7 @@ async def age_leases(holder: Worker | LeaseKeeper, seconds: float) -> None:
     await until(_wake_keeper(holder, _older_by(seconds)), "the lease keeper has taken its step")
 
 
-async def age_on_server(jobs: emq.Jobs, seconds: float) -> None:
+async def age_on_server(jobs: emq.Queue, seconds: float) -> None:
     """Make the leases of a queue's active jobs older by the server's clock."""
     active = Keyspace(jobs.name).active
     if ids := await jobs.conn.command("ZRANGE", active, 0, -1):

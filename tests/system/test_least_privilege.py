@@ -43,7 +43,7 @@ def role_url(own_postgres_url: str) -> Iterator[str]:
 async def _run_one_job(url: str, queue: str) -> None:
     """Run a job with emq's defaults, which uses commands that the game itself may not."""
     async with await emq.connect(url) as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         await jobs.enqueue(emq.mint("JOB"), b"")
         claim = await jobs.claim(lease_ms=10_000)
         assert claim is not None

@@ -43,7 +43,7 @@ def _play(turn: Turn, message_id: int) -> None:
     """Lead the player to the puzzle, and list them for as long as the message with the button has promised."""
     if turn.text == PLAY_AND_JOIN_COMMAND:
         contests.play(turn.ctx, message_id)
-    else:  # earlier releases sent "/daily play" under an offer, and "/daily" under a post
+    else:  # old buttons in players' chats: "/daily play" under an offer, and "/daily" under a post
         contests.play_once(turn.ctx, None if turn.words == ["play"] else message_id)
     turn.toast(link=daily_link(turn.bot))
 

@@ -25,7 +25,7 @@ class Build:
     Attributes:
         revision: the schema that it needs. It may run on a newer one, but cannot fully back that up or restore it.
         folders: the folders of the interpreter and the packages.
-        commit: the commit that `make install` recorded, which it has done since 0.6.0; otherwise "".
+        commit: the commit that `make install` recorded, or "" if there is none.
     """
 
     python: Path
@@ -90,7 +90,7 @@ def pinned(python: Path) -> Path:
 
 
 def _installed_at(folder: Path) -> str:
-    """Return the TIME of a folder named codemojex-VERSION-TIME. The builds of 0.4.0 and earlier have none."""
+    """Return the TIME of a folder named codemojex-VERSION-TIME."""
     return "".join(folder.name.split("-")[2:])
 
 

@@ -117,6 +117,3 @@ __all__ = [
     "WrongLength",
     "WrongLengthWithPins",
 ]
-
-# Backward-compatible aliases, for programs that call `Guesses.submit` and catch these exceptions by their old names.
-NotSix, NotFilling = WrongLength, WrongLengthWithPins

@@ -8,7 +8,6 @@ defaults to the owner.
     GET    people
     POST   people/<id>/send       {"text", "reply_to"?, "at"?, "chat"?, "topic"?, "send_as"?}
                                   at: unix seconds; topic: thread id; send_as: group or channel id
-    POST   people/<id>/say        an alias of send
     POST   people/<id>/start      {"payload"?}
     POST   people/<id>/dice       {"emoji"?, "value"?, "chat"?}
     POST   people/<id>/edit       {"message_id", "text", "chat"?}
@@ -104,7 +103,7 @@ class ControlRequest:
         return self.telegram.world.chats[self.body[chat_field]].messages[self.body["message_id"]]
 
 
-async def _say(person: Person, request: ControlRequest) -> Raw:
+async def _send(person: Person, request: ControlRequest) -> Raw:
     body = request.body
     message = await person.say(
         request.room(),
@@ -168,8 +167,7 @@ async def _unblock(person: Person, request: ControlRequest) -> Raw:
 
 
 PERSON_ACTIONS: dict[str, Callable[[Person, ControlRequest], Awaitable[Any]]] = {
-    "send": _say,
-    "say": _say,
+    "send": _send,
     "start": _start,
     "dice": _dice,
     "edit": _edit,

@@ -22,9 +22,6 @@ from codemojex.local.web.storage import People
 from codemojex.net.http_server import app_runner, media_type
 
 _STATIC_DIR = Path(__file__).parent / "static"
-# The path of the replacement for Telegram's Mini App script. It is served without the secret key, because the Mini App
-# loads it from another origin and must not learn the key.
-_APP_SCRIPT_PATH = "/js/telegram-web-app.js"
 _HEARTBEAT_INTERVAL_S = 20.0
 _SHUTDOWN_TIMEOUT_S = 2.0
 MAX_BODY_BYTES = 100_000
@@ -101,7 +98,6 @@ class Site:
         app = web.Application(middlewares=[self._check_access], client_max_size=MAX_BODY_BYTES)
         app.on_response_prepare.append(self._add_headers)
         root = f"/{self._access.token}"
-        app.router.add_get(_APP_SCRIPT_PATH, self._app_script)
         app.router.add_get(f"{root}/", self._page)
         app.router.add_static(f"{root}/static/", _STATIC_DIR)
         app.router.add_get(f"{root}/state", self._state)
@@ -112,8 +108,7 @@ class Site:
 
     @web.middleware
     async def _check_access(self, request: web.Request, handler: Handler) -> web.StreamResponse:
-        if request.path != _APP_SCRIPT_PATH:
-            self._access.check(request, request.path.split("/")[1])
+        self._access.check(request, request.path.split("/")[1])
         return await handler(request)
 
     async def _add_headers(self, request: web.Request, response: web.StreamResponse) -> None:
@@ -125,11 +120,6 @@ class Site:
             # Allow any port, because the Mini App's port changes on a restart while the tab stays open.
             policy += f"; frame-src {parts.scheme}://{parts.hostname}:*"
         response.headers["Content-Security-Policy"] = policy
-        if request.path == _APP_SCRIPT_PATH:
-            response.headers["Cross-Origin-Resource-Policy"] = "cross-origin"
-
-    async def _app_script(self, request: web.Request) -> web.StreamResponse:
-        return web.FileResponse(_STATIC_DIR / "js" / "telegram-web-app.js")
 
     async def _page(self, request: web.Request) -> web.StreamResponse:
         return web.FileResponse(_STATIC_DIR / "index.html")

@@ -113,8 +113,8 @@
  * @property {string} day
  * @property {"new" | "playing" | "finished"} state
  * @property {boolean} opens_first
- * @property {number} [streak] Since version 0.5.0.
- * @property {number | null} [expired_game_id] Since version 0.5.0.
+ * @property {number} streak
+ * @property {number | null} expired_game_id
  */
 
 /**
@@ -123,7 +123,7 @@
  * @property {string | null} registered_at
  * @property {string} language
  * @property {boolean} learning
- * @property {boolean} [checks_drafts] Since version 0.5.0.
+ * @property {boolean} checks_drafts
  * @property {Game | null} game
  * @property {Room | null} room
  * @property {Rivalry[]} rivals
@@ -160,7 +160,7 @@
 /** @typedef {"cracked" | "missed" | "skipped" | "frozen" | "open"} DayState */
 
 /** @typedef {{ enabled: boolean, time: string, usual: boolean, time_zone: string }} Reminder */
-/** @typedef {{ options?: Option[], reminder: Reminder }} Settings Version 0.3.0 sends no options. */
+/** @typedef {{ options: Option[], reminder: Reminder }} Settings */
 
 /**
  * @typedef {object} Option

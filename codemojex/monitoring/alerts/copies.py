@@ -17,13 +17,12 @@ import emq
 from codemojex.store import monitor_state
 from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
-from emq.keys import Script
 
 COPY_ERRORS = (StoreError, emq.EmqError, OSError)
 """What an unavailable copy raises. This includes a timeout."""
 
 _FILE_BYTES = 8_192
-_REPLACE_SCRIPT = Script.of(
+_REPLACE_SCRIPT = emq.Script.of(
     "replace_alerts",
     """
 local key, old, new = KEYS[1], ARGV[1], ARGV[2]

@@ -30,7 +30,7 @@ local MAX_BACKOFF_MS = 121000 -- the longest flood wait and the recovery in adap
 
 local function left(key, longest)
   local ttl = redis.call('PTTL', key)
-  -- Earlier releases write budgets with an empty value.
+  -- A budget whose value is not a number is left to expire.
   if ttl > 0 and ttl > (longest or tonumber(redis.call('GET', key)) or ttl) then
     redis.call('DEL', key)
     return 0

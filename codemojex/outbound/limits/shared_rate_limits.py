@@ -20,12 +20,11 @@ import emq
 from codemojex.concurrency.retry import Retry
 from codemojex.outbound.limits.rate_limits import Budgets, SendRate
 from codemojex.play.outbox.priority import Priority
-from emq.keys import Script
 
 log = structlog.get_logger(__name__)
 
 
-_PERMITS_SCRIPT = Script.of("permits", (files(__package__) / "permits.lua").read_text("utf-8"))
+_PERMITS_SCRIPT = emq.Script.of("permits", (files(__package__) / "permits.lua").read_text("utf-8"))
 _TIMEOUT_S = 1.0
 # A permit is refused if its wait would exceed this. Drafts and bulk messages have a shorter maximum, so that replies
 # take precedence over them.

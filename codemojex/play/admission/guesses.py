@@ -128,9 +128,6 @@ class Guesses:
         run_pipelined(self.tx, writes)
         return results
 
-    # Version 0.1.0 called this method `admit`, so that name remains as an alias.
-    admit = submit_many
-
 
 class GuessJob(NamedTuple):
     """An admitted guess, as a job for the scoring queue.

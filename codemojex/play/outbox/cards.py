@@ -204,7 +204,7 @@ def repost(
 def repost_in_bulk(tx: Connection, mint: Mint, now: datetime, card: Card) -> list[NoticeRef]:
     """Like `repost`, but at the lowest priority, which is what makes a daily post notify its group."""
     _delete_unsent_notices(tx, [card])
-    # A sender of 0.7.0 sends every repost silently, so a card that was never shown does not ask for one.
+    # A card that was never shown is sent as a new message anyway, so it does not ask for a repost.
     return _write_notices(tx, mint, now, [card], None if card.shown_at is None else REPOST, Priority.BULK)
 
 

@@ -48,7 +48,7 @@ class Document(TypedDict):
 
 
 class CardUpdate(TypedDict, total=False):
-    """A request to update a card. Earlier releases read these keys, so they must not be renamed.
+    """A request to update a card. Pending notices have these keys, so they must not be renamed.
 
     Attributes:
         anew: send the card as a new message instead of editing it.

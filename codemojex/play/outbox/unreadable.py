@@ -39,7 +39,7 @@ def lock_skipped_before(tx: Connection, release: int, limit: int, *, with_text_f
     return [as_notice(row) for row in tx.execute(query.limit(limit).with_for_update(skip_locked=True))]
 
 
-# The index also covers dropped notices, which version 0.3.0 looks for.
+# The index also covers dropped notices, which must not be restored.
 _UNREADABLE = UNREADABLE_NOTICES, notices.c.failure.is_(None)
 _SKIPPED = and_(
     *_UNREADABLE, notices.c.unreadable_by < bindparam("release"), notices.c.chat_id >= MIN_CHAT_ID

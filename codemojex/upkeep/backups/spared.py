@@ -3,8 +3,7 @@
 A running bot records the time in its database every few seconds, so no backup of that database is much newer than the
 record. A newer one comes from another database, or from before this one was set back. It may be the game's only copy.
 
-Spared backups are removed from the catalog, so that no release rotates them. A file of its own lists them, because an
-earlier release would drop the list from the catalog.
+Spared backups are removed from the catalog, so that no release rotates them. A file of its own lists them.
 """
 
 from __future__ import annotations

@@ -49,10 +49,10 @@ async def test_the_control_api_creates_changes_and_upgrades_a_group(
 ) -> None:
     ada, bo = await remote.person("Ada"), await remote.person("Bo")
     fruit = (await remote.post("groups", title="Fruit", members=[bo], admins=[ada], known=True))["id"]
-    posted = await remote.post(f"people/{bo}/say", chat=fruit, text="/new")
+    posted = await remote.post(f"people/{bo}/send", chat=fruit, text="/new")
     sent = await bot.send_message(fruit, "board")
 
-    await remote.post(f"people/{bo}/say", chat=fruit, text="re", reply_to=sent.message_id)
+    await remote.post(f"people/{bo}/send", chat=fruit, text="re", reply_to=sent.message_id)
     await remote.post(f"people/{bo}/edit", chat=fruit, message_id=posted["message_id"], text="/board")
     await remote.post(f"people/{ada}/react", chat=fruit, message_id=sent.message_id, emojis=["👍"])
     for change in ("promote", "demote", "leave", "join"):
@@ -60,7 +60,7 @@ async def test_the_control_api_creates_changes_and_upgrades_a_group(
     for action in ("promote_bot", "demote_bot", "remove_bot", "add_bot"):
         assert await remote.post(f"groups/{fruit}/{action}", by=ada) == {"ok": True}
     supergroup = (await remote.post(f"groups/{fruit}/upgrade", new_first=True))["id"]
-    await remote.post(f"people/{ada}/say", chat=supergroup, text="/top", send_as=supergroup)
+    await remote.post(f"people/{ada}/send", chat=supergroup, text="/top", send_as=supergroup)
 
     assert [text for text in delivered_texts(tg) if text] == ["/new", "re", "/top"]
     shown = {group["id"]: group for group in await remote.get("groups")}
@@ -80,8 +80,8 @@ async def test_the_control_api_supports_topics_channels_and_forwards(
     topic = (await remote.post(f"groups/{forum}/topics", name="Games"))["id"]
     news = (await remote.post("channels", title="News", admins=[ada], group=forum))["id"]
 
-    posted = await remote.post(f"people/{ada}/say", chat=forum, topic=topic, text="/new")
-    await remote.post(f"people/{ada}/say", chat=news, text="a post")
+    posted = await remote.post(f"people/{ada}/send", chat=forum, topic=topic, text="/new")
+    await remote.post(f"people/{ada}/send", chat=news, text="a post")
     await remote.post(f"people/{ada}/dice", chat=forum)
     number = posted["message_id"]
     copy = await remote.post(f"people/{ada}/forward", **{"from": forum}, message_id=number, hidden=True)
@@ -115,7 +115,7 @@ async def test_the_control_api_returns_files_and_deliveries(
     [
         ("groups/1/upgrade", {}, "there is no group 1"),
         ("groups", {"title": "x", "members": [1]}, "there is no person 1"),
-        ("people/{ada}/say", {"chat": 1, "text": "x"}, "KeyError"),
+        ("people/{ada}/send", {"chat": 1, "text": "x"}, "KeyError"),
         ("people/{ada}/fly", {}, "no POST people/"),
     ],
 )

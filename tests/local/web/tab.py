@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 from typing import Literal
-from urllib.parse import urljoin
 
 from playwright.async_api import Browser, BrowserContext, Frame, Locator, Page, Request, expect
 
@@ -54,8 +53,7 @@ class Windows:
 
     def __init__(self, browser: Browser, url: str, scale: float = 1, app_url: str | None = None) -> None:
         self._browser, self.url, self._scale = browser, url, scale
-        script = urljoin(url, "/js/telegram-web-app.js")
-        self._allowed = (url,) if app_url is None else (url, app_url, script)
+        self._allowed = (url,) if app_url is None else (url, app_url)
         self._contexts: list[BrowserContext] = []
         self.errors: list[str] = []
         self.requested_urls: list[str] = []

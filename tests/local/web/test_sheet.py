@@ -1,14 +1,8 @@
-"""The web client as a Mini App's host, tested with a blank app that only loads Telegram's script.
-
-The tests use our stand-in for that script. To run them against the real one, set TELEGRAM_WEB_APP_JS to a copy,
-such as `dist/telegram-web-apps.js` of the npm package `@twa-dev/sdk`.
-"""
+"""The web client as a Mini App's host, tested with a blank app that only loads Telegram's script."""
 
 from __future__ import annotations
 
 import contextlib
-import os
-from pathlib import Path
 from urllib.parse import parse_qs
 
 import httpx
@@ -25,9 +19,8 @@ from codemojex.local.web import Listener, People
 from tests.local.telegram.conftest import client
 from tests.local.web.conftest import served
 from tests.local.web.tab import PHONE
+from tests.miniapp.page import scripts
 
-_REAL_PATH = os.environ.get("TELEGRAM_WEB_APP_JS")
-REAL_SCRIPT = Path(_REAL_PATH).read_text("utf-8") if _REAL_PATH else None
 APP = "Telegram.WebApp"
 
 
@@ -35,12 +28,12 @@ APP = "Telegram.WebApp"
 async def site():
     """The web client, at a Telegram whose main Mini App is a blank page on another origin."""
     with contextlib.closing(Listener()) as listener:
-        script = "real.js" if REAL_SCRIPT else f"{listener.origin}/js/telegram-web-app.js"
-        page = f'<!doctype html><meta charset="utf-8"><script src="{script}"></script><button>Inside</button>'
+        script = scripts.source(scripts.TELEGRAM)
+        page = '<!doctype html><meta charset="utf-8"><script src="app.js"></script><button>Inside</button>'
 
         async def serve(request):
-            if request.path == "/real.js":
-                return web.Response(text=REAL_SCRIPT, content_type="text/javascript")
+            if request.path == "/app.js":
+                return web.Response(text=script, content_type="text/javascript")
             return web.Response(text=page, content_type="text/html")
 
         async with RawTestServer(serve) as app, LocalTelegram() as telegram:
@@ -156,14 +149,13 @@ async def test_an_app_shares_messages_asks_for_write_access_and_follows_links(wi
     await expect(tab.sheet.get_by_role("button", name="Back")).to_be_visible()
 
 
-async def test_only_the_web_app_script_is_public_and_only_loopback_pages_can_be_framed(site):
+async def test_no_file_is_public_and_only_loopback_pages_can_be_framed(site):
     origin = site.url.rsplit("/", 2)[0]
     foreign = {"Sec-Fetch-Site": "same-site"}
     async with httpx.AsyncClient(verify=False) as http:
-        script = await http.get(f"{origin}/js/telegram-web-app.js", headers=foreign)
-        other_file = await http.get(f"{origin}/js/app.js")
+        without_key = await http.get(f"{origin}/js/app.js")
         from_the_app = await http.post(f"{site.url}do/launch", json={}, headers=foreign)
         page = await http.get(site.url)
 
-    assert [each.status_code for each in (script, other_file, from_the_app)] == [200, 404, 403]
+    assert [each.status_code for each in (without_key, from_the_app)] == [404, 403]
     assert page.headers["Content-Security-Policy"].endswith("; frame-src http://127.0.0.1:*")

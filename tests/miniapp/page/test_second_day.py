@@ -48,26 +48,6 @@ async def test_the_app_opens_on_todays_daily_with_the_streak_and_the_friend_to_b
     await expect(app.results).to_contain_text([FAR])
 
 
-async def test_the_page_plays_with_a_session_from_version_0_4_0(game, phones):
-    async def without_new_fields(route):
-        response = await route.fetch()
-        session = await response.json()
-        del session["checks_drafts"], session["daily"]["streak"], session["daily"]["expired_game_id"]
-        await route.fulfill(json=session, headers={"Date": response.headers["date"]})
-
-    await finishes_daily(game, await game.person("Ada"))
-    await game.pass_time(days=1)
-    phone = await phones.of("Ada")
-    await phone.page.route("**/api/session", without_new_fields)
-    app = await phone.launches()
-
-    await app.guesses((await daily_secret(game))[::-1])
-    await app.rows.first.tap()
-
-    await expect(app.marked_rows).to_have_count(1)
-    await expect(app.main).not_to_contain_text(message_text("app-streak-so-far", n=1))
-
-
 @on(SMALL_LIGHT)
 async def test_the_ending_marks_a_saved_streak_and_a_full_week(game, phones):
     ada = await game.person("Ada")

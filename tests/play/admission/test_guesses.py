@@ -318,10 +318,6 @@ async def _admit(table, *entries, limits=makers.NO_RATE_LIMIT):
     return [each.number if isinstance(each, Receipt) else each.reason for each in results]
 
 
-def test_admit_is_an_alias_of_submit_many():
-    assert Guesses.admit is Guesses.submit_many
-
-
 async def test_submit_many_judges_each_guess_as_if_earlier_ones_were_written(store):
     table = await group(store, limits=Limits(group=3, per_second=0))
     day = await puzzle(store)

@@ -14,8 +14,7 @@ const REVIEW_REQUESTS = 10; // the server delays each response for a few seconds
 export async function loadStats() {
   if (state.stats === "failed") update({ stats: null });
   const stats = await call("GET", "api/stats").catch(() => null);
-  // During a rolling upgrade, a server of version 0.3.0 answers without the levels.
-  update({ stats: stats ? { levels: [], ...stats } : (state.stats ?? "failed") });
+  update({ stats: stats ?? state.stats ?? "failed" });
 }
 
 export async function loadReview() {

@@ -11,7 +11,7 @@ import { card, segmented, toggle, whenLoaded } from "./controls.js";
 const HOURS = Array.from({ length: 24 }, (_, hour) => `${String(hour).padStart(2, "0")}:00`);
 
 export function settingsSheet() {
-  return whenLoaded(state.settings, loadSettings, ({ options = [], reminder }) => [
+  return whenLoaded(state.settings, loadSettings, ({ options, reminder }) => [
     h(
       "section.card",
       {},

@@ -1,6 +1,6 @@
 ### Сообщение о конце игры.
 
-# The [1] variant is quoted by the example test in both releases' documentation; see tests/compat.
+# The [1] variant is quoted by an example test in docs/testing.md.
 ended-you-won =
     { $n ->
         [1] 🏆 <b>Код взломан с первой же попытки!</b> Невероятно!

@@ -193,7 +193,7 @@ function button(name, label, click) {
   return h("button", { ...attributes, on: { click } }, icon(name));
 }
 
-/** Return the app's URL with the launch parameters. `hostOrigin` is non-standard; only our telegram-web-app.js reads it. */
+/** Return the app's URL with the launch parameters. */
 function launchUrl(launch) {
   const url = new URL(launch.url);
   if (launch.start_param) url.searchParams.set("tgWebAppStartParam", launch.start_param);
@@ -202,7 +202,6 @@ function launchUrl(launch) {
     tgWebAppVersion: VERSION,
     tgWebAppPlatform: PLATFORM,
     tgWebAppThemeParams: JSON.stringify(themeParams()),
-    hostOrigin: location.origin,
   })
     .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
     .join("&");

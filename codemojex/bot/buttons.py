@@ -1,4 +1,7 @@
-"""Support the buttons that early 0.1.0 sent to chats. Current menu buttons use their command as callback data."""
+"""Buttons whose callback data is not a command.
+
+The bot no longer sends them, but they remain in players' chats and must keep working.
+"""
 
 COMMANDS = {
     "s:language:auto": "/settings language auto",
