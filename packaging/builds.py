@@ -4,8 +4,7 @@
     PREFIX/lib/codemojex                a link to the newest build
     PREFIX/bin/codemojex                a link to its command
 
-A command names its build's own interpreter, so a process stays with its build when the links move. Up to version 0.4.0,
-lib/codemojex was the environment itself. It stays one for as long as something runs from it.
+A command names its build's own interpreter, so a process stays with its build when the links move.
 """
 
 from __future__ import annotations
@@ -30,7 +29,7 @@ EXTRAS: dict[str, list[str]] = PROJECT["optional-dependencies"]
 PROCESSES = Path("/proc")
 UNIT_FOLDERS = (Path("/etc/systemd/system"), Path("/run/systemd/system"), Path.home() / ".config/systemd")
 
-_BUILD_NAME = re.compile(r"codemojex-[0-9]+\.[0-9]+\.[0-9]+(-[0-9]{8}T[0-9.]+)?")
+_BUILD_NAME = re.compile(r"codemojex-[0-9]+\.[0-9]+\.[0-9]+-[0-9]{8}T[0-9.]+")
 _SCRIPT_FOLDER = re.compile(rb"""[^\s!"']*/lib/codemojex[^/\s]*/bin/""")
 _PIP_INSTALL = ("-m", "pip", "install", "--disable-pip-version-check", "--quiet")
 
@@ -51,6 +50,10 @@ def main() -> None:
         link.parent.mkdir(parents=True, exist_ok=True)
     # The lock keeps out a concurrent installation, which would remove this one's unfinished build.
     fcntl.flock(os.open(newest.parent, os.O_RDONLY), fcntl.LOCK_EX)
+    if newest.exists() and not newest.is_symlink():
+        sys.exit(
+            f"{newest} must be a link to a build. Stop any bot that runs from it, move it away, and install again."
+        )
     previous = find_previous(command, newest)
     build = Path(f"{newest}-{checkout_version()}-{datetime.now(UTC):%Y%m%dT%H%M%S.%f}"[:-3])
     commit = checkout_commit()
@@ -60,8 +63,6 @@ def main() -> None:
     try:
         install(build, previous, extras)
         (build / "commit").write_text(f"{commit}\n", "utf-8")  # `codemojex deploy` shows it
-        if previous == newest:
-            previous = copy_original_environment(newest)
     except BaseException:
         shutil.rmtree(build, ignore_errors=True)
         raise
@@ -89,7 +90,7 @@ def find_previous(command: Path, newest: Path) -> Path | None:
 def install(build: Path, previous: Path | None, extras: Iterable[str]) -> None:
     """Create a build. It starts from the previous one's packages, so it keeps those that the operator has added."""
     python = build / "bin/python"
-    create_environment(build, Path(sys.executable), previous)
+    create_environment(build, previous)
     if "pip" not in versions(build):
         run(python, "-m", "ensurepip", "--default-pip")
     # Python 3.11's bundled pip takes a minute to resolve dependencies.
@@ -111,9 +112,9 @@ def install(build: Path, previous: Path | None, extras: Iterable[str]) -> None:
     run(build / "bin/codemojex", "--version")
 
 
-def create_environment(folder: Path, python: Path, source: Path | None) -> None:
+def create_environment(folder: Path, source: Path | None) -> None:
     """Create an environment with the packages and commands of ``source``, if that has the same version of Python."""
-    run(python, "-m", "venv", "--without-pip", folder)
+    run(sys.executable, "-m", "venv", "--without-pip", folder)
     [packages] = folder.glob("lib/*/site-packages")
     if source is None or not (source_packages := source / packages.relative_to(folder)).is_dir():
         return
@@ -127,30 +128,12 @@ def create_environment(folder: Path, python: Path, source: Path | None) -> None:
             copy.chmod(0o755)
 
 
-def copy_original_environment(environment: Path) -> Path | None:
-    """Copy the environment of version 0.4.0 or earlier to a build, whose commands will still run that version."""
-    version, python = versions(environment).get("codemojex"), environment / "bin/python"
-    if version is None or not python.exists():
-        return None
-    copy = Path(f"{environment}-{version}")
-    if not is_used(copy):
-        shutil.rmtree(copy, ignore_errors=True)
-        create_environment(copy, python, environment)
-    return copy
-
-
 def point_newest_at(newest: Path, build: Path) -> None:
-    """Make lib/codemojex lead to a build. If something runs from that path, redirect only its commands."""
-    is_folder = newest.is_dir() and not newest.is_symlink()
-    if not (is_used(newest, "bin/python", "lib/") or (is_folder and not PROCESSES.is_dir())):
-        if is_folder:
-            shutil.rmtree(newest)
-        replace_link(newest, build)
-    elif is_folder:
-        for script in commands(build):
-            replace_link(newest / "bin" / script.name, script)
-    else:
+    """Make lib/codemojex lead to a build, unless something runs from that path."""
+    if is_used(newest, "bin/python", "lib/"):
         say(f"{newest} is still the old build, because a unit or a process runs its bin/python.")
+    else:
+        replace_link(newest, build)
 
 
 def remove_unused_builds(folder: Path, keep: set[Path | None]) -> None:

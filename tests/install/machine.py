@@ -13,6 +13,7 @@ from tests.install.bytecode import copy_bytecode
 
 ROOT = Path(__file__).parents[2]
 PINS = ROOT / "requirements.txt"
+FIRST_BUILD = "lib/codemojex-0.0.0-20200101T000000.000"
 UV = find_uv_bin()
 SECRET = "🍎🍌🍇🍓"
 
@@ -64,6 +65,13 @@ class Machine:
         self.create_venv()
         self.run(UV, "pip", "install", "--python", self.venv, "pip", "setuptools", "-r", PINS)
         self.environ["PIP_NO_INDEX"] = "1"
+
+    def preinstall_build(self) -> None:
+        """Preinstall the dependencies as the build `FIRST_BUILD`, from which the next `make install` takes them."""
+        self.venv = self.folder / FIRST_BUILD
+        self.preinstall()
+        self.venv = self.folder / "lib/codemojex"
+        self.venv.symlink_to(self.folder / FIRST_BUILD)
 
     def pip(self, *arguments: str | Path) -> str:
         """Run pip on the environment."""

@@ -11,16 +11,15 @@ import pytest
 
 import emq
 from codemojex.cli.deploy.build import Build
-from tests.install.machine import UV, Machine
+from tests.install.machine import FIRST_BUILD, UV, Machine
 from tests.install.projects import INSTALL_SOURCES, unpack
 from tests.support.releases import PREVIOUS_COMMIT, PREVIOUS_VERSION
 
 
 @pytest.fixture
 def prefix(machine: Machine) -> Path:
-    """A prefix with the dependencies in lib/codemojex, and a home folder for user units."""
-    machine.venv = machine.folder / "lib/codemojex"
-    machine.preinstall()
+    """A prefix whose only build has the dependencies, and a home folder for user units."""
+    machine.preinstall_build()
     machine.environ["HOME"] = str(machine.folder)
     (machine.folder / ".config/systemd/user").mkdir(parents=True)
     return machine.folder
@@ -46,24 +45,27 @@ def running(python: Path) -> Iterator[None]:
         process.communicate(b"\n")
 
 
-def test_the_previous_release_is_untouched_while_it_runs_and_its_commands_are_upgraded(
-    machine, checkout, prefix
-):
-    original = machine.venv
+def test_the_previous_release_is_untouched_while_the_commands_are_upgraded(machine, checkout, prefix):
+    original = machine.venv = prefix / FIRST_BUILD
     machine.pip(*INSTALL_SOURCES, unpack(machine, PREVIOUS_COMMIT))
     before = packages(original)
 
-    with running(original / "bin/python"):
-        install(machine, checkout)
+    install(machine, checkout)
 
     assert packages(original) == before
-    assert machine.run(original / "bin/python", "-m", "codemojex", "--version") == f"{PREVIOUS_VERSION}\n"
-    assert machine.run(f"{original}-{PREVIOUS_VERSION}/bin/codemojex", "--version") == f"{PREVIOUS_VERSION}\n"
-    for command in (prefix / "bin/codemojex", original / "bin/codemojex"):
+    assert machine.run(original / "bin/codemojex", "--version") == f"{PREVIOUS_VERSION}\n"
+    for command in (prefix / "bin/codemojex", prefix / "lib/codemojex/bin/codemojex"):
         assert machine.run(command, "--version") == f"{emq.__version__}\n"
 
-    build = install(machine, checkout)
-    assert original.resolve() == build
+
+def test_a_folder_in_the_place_of_the_link_is_refused_and_left_alone(machine, checkout):
+    folder = machine.folder / "lib/codemojex"
+    folder.mkdir(parents=True)
+
+    output = machine.run("make", "-C", checkout, "install", f"PREFIX={machine.folder}", status=2)
+
+    assert f"{folder} must be a link" in output
+    assert list(folder.parent.iterdir()) == [folder]
 
 
 def test_only_unused_builds_are_removed(machine, checkout, prefix):
@@ -114,7 +116,7 @@ def test_a_build_that_fails_changes_nothing(machine, checkout, prefix):
     assert "Nothing was changed" in machine.run(*make, status=2)
     assert "not sentri" in machine.run(*make, "EXTRAS=cron,sentri", status=2)
 
-    assert set((prefix / "lib").iterdir()) == {machine.venv, build}
+    assert set((prefix / "lib").iterdir()) == {machine.venv, prefix / FIRST_BUILD, build}
     assert packages(build) == before
     assert machine.run(prefix / "bin/codemojex", "--version") == f"{emq.__version__}\n"
 

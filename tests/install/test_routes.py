@@ -53,8 +53,7 @@ def test_make_install_needs_only_the_files_that_the_dockerfile_copies(machine, c
     for line in re.findall(r"^COPY (?!--)(.+)$", (ROOT / "deploy/Dockerfile").read_text(), re.MULTILINE):
         for name in line.split()[:-1]:
             shutil.move(checkout / name, context)
-    machine.venv = machine.folder / "lib/codemojex"
-    machine.preinstall()
+    machine.preinstall_build()
 
     output = machine.make(context, "install", f"PREFIX={machine.folder}")
 

@@ -41,19 +41,6 @@ def test_pip_upgrades_a_release(machine, game_wheel, release):
     machine.play_to_a_win()
 
 
-def test_make_install_upgrades_the_two_package_layout_to_a_single_package(machine, checkout):
-    old = unpack(machine, TWO_PACKAGES)
-    machine.venv = machine.folder / "lib/codemojex"
-    machine.preinstall()
-    machine.pip(*INSTALL_SOURCES, old / "packaging/emq", old)
-
-    machine.make(checkout, "install", f"PREFIX={machine.folder}")
-
-    assert "emq" not in machine.distributions()
-    assert_current(machine)
-    assert machine.run(f"{machine.venv}-0.1.0/bin/codemojex", "--version") == "0.1.0\n"
-
-
 @pytest.mark.parametrize("release", PROJECTS)
 def test_make_play_upgrades_the_environment_of_a_checkout(machine, checkout, release):
     old = unpack(machine, release)
