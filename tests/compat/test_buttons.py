@@ -3,8 +3,8 @@
 import re
 
 import pytest
-from codemojex.compat.buttons import COMMANDS
 
+from codemojex.bot.buttons import COMMANDS
 from codemojex.game import refusals
 from codemojex.play.outbox.buttons import read_tap
 from codemojex.store import schema
