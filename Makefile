@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play tour test test-all test-lowest test-lowest-emq test-python test-django test-applications test-platforms coverage faults test-systemd soak soak-workers soak-outbox style lint lint-js types docs site reference bench bench-peers bench-growth audit-deps check-wheels clean picture screenshots freeze-release test-release previous-release
+.PHONY: help install play tour test test-all test-lowest test-lowest-emq test-python test-django test-applications test-platforms coverage faults test-systemd soak soak-workers soak-outbox style lint lint-js types docs site reference bench bench-peers bench-growth audit-deps check-wheels clean picture screenshots freeze-release previous-release
 
 SUPPORTED_PYTHONS := $(shell sed -n 's/.*"Programming Language :: Python :: \(3\.[0-9]*\)".*/\1/p' pyproject.toml)
 IS_USABLE := -c 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1
@@ -194,13 +194,10 @@ audit-deps: $(VENV)/tests ## Check the pinned dependencies for known vulnerabili
 check-wheels: $(VENV)/tests ## Check that the pins are complete and have wheels for each supported Python, on Linux and Apple silicon.
 	@$(BIN)/python .ci/check_wheels.py requirements.txt requirements-dev.txt --python $(SUPPORTED_PYTHONS)
 
-freeze-release: $(VENV)/tests ## Record the interface and data of release REF=<commit> for the compatibility tests.
+freeze-release: $(VENV)/tests ## Record the data and buttons of release REF=<commit> for the compatibility tests.
 	@$(BIN)/python -m tests.compat.freeze $(REF)
 
-test-release: $(VENV)/tests ## Run the previous release's game flows and emq tests, and a Flask application. REF=<commit> runs another's emq tests.
-	@$(BIN)/python -m tests.compat.release_tests $(if $(REF),--ref $(REF)) $(ARGS)
-
-previous-release: $(VENV)/tests ## Unpack the previous release under build/, for the tests that run it.
+previous-release: $(VENV)/tests ## Unpack the previous release under build/, and the two older ones that the tests of migrations run.
 	@$(BIN)/python -m tests.support.releases
 
 screenshots: $(VENV)/tests $(JS_TOOLS) ## Test the Mini App on two phones, light and dark, and save its screens in build/screenshots. Needs Chromium and Node.js.

@@ -1,12 +1,11 @@
 """Add a release to the compatibility tests: ``make freeze-release REF=<commit>``.
 
-The commit is unpacked and installed in a temporary folder. Its own code then describes its interface and writes sample
+The commit is unpacked and installed in a temporary folder. Its own code then describes its buttons and writes sample
 data, so changes in the working tree cannot leak into the result.
 """
 
 import argparse
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -14,10 +13,8 @@ import tempfile
 from pathlib import Path
 
 from tests.compat.data.record import record as record_data
-from tests.compat.frozen import FOLDER, SEAL, WITH_FRAGMENTS, append_interface, programs
+from tests.compat.frozen import FOLDER, SEAL, append_buttons
 from tests.support.releases import git
-
-CODE_BLOCK = re.compile(r"^```(?:python|sh|toml)\n.*?^```\n", re.DOTALL | re.MULTILINE)
 
 
 def main():
@@ -38,12 +35,11 @@ def main():
     with tempfile.TemporaryDirectory() as temporary:
         source, result = Path(temporary, "source"), Path(temporary, "result")
         python = install(commit, source)
-        record_programs(source, result / "programs")
         record_data(python, source, result / "data")
-        interface = record_interface(python, Path(temporary, "interface"))
+        buttons = record_buttons(python, Path(temporary, "buttons"))
         (result / SEAL).write_text(f"{commit}\n")
         shutil.move(result, target)
-    append_interface(target.name, interface)
+    append_buttons(target.name, buttons)
     print(f"Added {target.name} to {os.path.relpath(FOLDER)}. Commit that folder.")
 
 
@@ -56,7 +52,7 @@ def install(commit, source):
     return source / ".venv/bin/python"
 
 
-def record_interface(python, target):
+def record_buttons(python, target):
     """Run the probes on a release, and return the lines of each."""
     target.mkdir(parents=True)
     with tempfile.TemporaryDirectory() as folder:  # outside this checkout and its pytest configuration
@@ -70,17 +66,6 @@ def record_interface(python, target):
             check=True,
         )
     return {file.stem: file.read_text("utf-8").splitlines() for file in target.iterdir()}
-
-
-def record_programs(source, target):
-    """Keep the code blocks of every page that shows an emq program or a game flow, unless they are already frozen."""
-    # The pages with fragments are run in another way, so a copy among them would not get the same test.
-    already_frozen = {text for name, text in programs().items() if not name.startswith(WITH_FRAGMENTS)}
-    target.mkdir(parents=True)
-    for page in (source / "README.md", *source.glob("docs/**/*.md"), *source.glob("packaging/*/*.md")):
-        blocks = "\n".join(CODE_BLOCK.findall(page.read_text("utf-8")))
-        if ("\nimport emq\n" in blocks or "(game):\n" in blocks) and blocks not in already_frozen:
-            (target / "-".join(page.relative_to(source).parts)).write_text(blocks, "utf-8")
 
 
 if __name__ == "__main__":

@@ -7,15 +7,11 @@ from tests.support.releases import ROOT, git
 
 FOLDER = Path(__file__).with_name("releases")
 
-INTERFACE = FOLDER / "interface.txt"
-"""The append-only list of what the releases offered. A line is under ``[release probe]`` of the first that had it."""
-
+BUTTONS = FOLDER / "buttons.txt"
+"""The append-only list of buttons and their effects. A line is under ``[release probe]`` of the first that had it."""
 
 SEAL = "COMMIT"
 """The file that names a release's commit. Once it is committed, the files beside it must never change."""
-
-WITH_FRAGMENTS = ("80f80da", "2272a5b", "71dd5f3", "e6a0543", "a21040f")
-"""The releases whose pages mix programs with fragments, and start no lasting worker."""
 
 
 def _read_sections(file):
@@ -28,7 +24,7 @@ def _read_sections(file):
     return sections
 
 
-_SECTIONS = _read_sections(INTERFACE)
+_SECTIONS = _read_sections(BUTTONS)
 
 RELEASES = list(dict.fromkeys(release for release, _ in _SECTIONS))
 """The frozen releases, oldest first."""
@@ -39,12 +35,12 @@ def added_by(release, probe):
     return _SECTIONS.get((release, probe), [])
 
 
-def interface(probe):
+def recorded(probe):
     """Return the lines that a probe recorded for any release."""
     return [line for release in RELEASES for line in added_by(release, probe)]
 
 
-def append_interface(release, lines_by_probe, file=INTERFACE):
+def append_buttons(release, lines_by_probe, file=BUTTONS):
     """Add a release to the list, with the lines that are new."""
     known = {(probe, line) for (_, probe), lines in _read_sections(file).items() for line in lines}
     added = []
@@ -66,15 +62,6 @@ def missing(offered, *probes):
     ]
 
 
-def programs():
-    """Return the code blocks of each frozen page, by ``release/page``.
-
-    From 0.9.0, a release has only the pages whose code blocks were new or had changed.
-    """
-    pages = sorted(FOLDER.glob("*/programs/[!.]*"))
-    return {f"{page.parents[1].name}/{page.name}": page.read_text("utf-8") for page in pages}
-
-
 def changed_since_sealed(repository=ROOT):
     """Return the frozen files that were edited or deleted after their release was sealed, committed or not."""
     seals = f"{FOLDER.relative_to(ROOT)}/*/{SEAL}"
@@ -83,14 +70,15 @@ def changed_since_sealed(repository=ROOT):
     changed = set()
     for commit, *added in map(str.split, log.split(":")[1:]):
         folders = [seal.removesuffix(SEAL) for seal in added]
-        folders += [f":!{folder}interface/" for folder in folders]  # these lines are now in `INTERFACE`
+        # Some releases were sealed with lists of names and with programs, which are not stored data.
+        folders += [f":!{folder}{name}/" for folder in folders for name in ("interface", "programs")]
         changed.update(git("diff", "--diff-filter=a", *names, commit, "--", *folders, cwd=repository).split())
     return sorted(changed)
 
 
-def interface_has_only_grown(repository=ROOT):
+def buttons_have_only_grown(repository=ROOT):
     """Return whether the list begins with each of its committed versions."""
-    path = INTERFACE.relative_to(ROOT)
+    path = BUTTONS.relative_to(ROOT)
     current = (repository / path).read_text("utf-8")
     commits = git("log", "--diff-filter=AM", "--format=%H", "--", path, cwd=repository).split()
     return all(

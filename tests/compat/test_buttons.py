@@ -8,14 +8,14 @@ from codemojex.bot.buttons import COMMANDS
 from codemojex.game import refusals
 from codemojex.play.outbox.buttons import read_tap
 from codemojex.store import schema
-from tests.compat.frozen import interface, missing
+from tests.compat.frozen import missing, recorded
 from tests.compat.probes import button_effects, internals
 from tests.compat.probes.buttons import players
 from tests.support.statements import rows
 
-WITH_EFFECTS = {tuple(line.split(" | ")[:3]) for line in interface("button_effects")}
+WITH_EFFECTS = {tuple(line.split(" | ")[:3]) for line in recorded("button_effects")}
 WITHOUT_EFFECTS = sorted(
-    {tuple(line.split(" ", 1)) for line in interface("buttons")}
+    {tuple(line.split(" ", 1)) for line in recorded("buttons")}
     - {(kind, data) for kind, _, data in WITH_EFFECTS}
 )
 # Since 0.3.0, only starting or joining a game or saving a setting stores a player. The changelog lists this.

@@ -1,4 +1,4 @@
-"""The pytest plugin loads automatically, as in 80f80da, and can be named explicitly, as in 2272a5b."""
+"""The pytest plugin loads automatically, and can also be named explicitly."""
 
 import subprocess
 import sys

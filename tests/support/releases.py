@@ -38,30 +38,14 @@ NEW = Release("new", emq.__version__, ROOT.resolve())
 _UNPACKED = NEW.root / "build" / "previous-release"  # each folder in it is named after its commit
 OLD = Release("old", PREVIOUS_VERSION, _UNPACKED / PREVIOUS_COMMIT)
 VERSION_0_9 = Release("0.9.0", "0.9.0", _UNPACKED / "1fb591dd")
-VERSION_0_8 = Release("0.8.0", "0.8.0", _UNPACKED / "74df03b5")
-VERSION_0_7 = Release("0.7.0", "0.7.0", _UNPACKED / "d5ff0415")
-VERSION_0_6 = Release("0.6.0", "0.6.0", _UNPACKED / "fe328bcf")
-VERSION_0_5 = Release("0.5.0", "0.5.0", _UNPACKED / "3a2e30e3")
-VERSION_0_4 = Release("0.4.0", "0.4.0", _UNPACKED / "a21040f7")
-VERSION_0_3 = Release("0.3.0", "0.3.0", _UNPACKED / "e6a05434")
 VERSION_0_2 = Release("0.2.0", "0.2.0", _UNPACKED / "71dd5f3e")
-EARLIER = (
-    OLD,
-    VERSION_0_9,
-    VERSION_0_8,
-    VERSION_0_7,
-    VERSION_0_6,
-    VERSION_0_5,
-    VERSION_0_4,
-    VERSION_0_3,
-    VERSION_0_2,
-)
-"""Each release whose Mini App page a player may still have open."""
+"""It cannot use the current schema, so a migration must refuse to start while it runs."""
 
-BEFORE_MIGRATION = next(
-    each for each in EARLIER if revision.RELEASE_REVISIONS[each.version] < revision.head()
-)
-"""The latest release whose database needs a migration."""
+VERSION_0_5 = Release("0.5.0", "0.5.0", _UNPACKED / "3a2e30e3")
+BEFORE_MIGRATION = OLD if revision.RELEASE_REVISIONS[OLD.version] < revision.head() else VERSION_0_5
+"""The latest release whose database needs a migration. The tests of `deploy` migrate it, and undo that."""
+
+EARLIER = (OLD, VERSION_0_9, BEFORE_MIGRATION, VERSION_0_2)
 
 
 def git(*words: str | Path, cwd: Path = ROOT) -> str:

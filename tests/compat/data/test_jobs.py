@@ -10,7 +10,6 @@ import pytest
 import redis
 
 import emq
-from emq.errors import Cancelled, WrongState
 from emq.monitoring import journal
 from emq.monitoring.facts import gather_facts
 from emq.queue.repeat_copies import RepeatCopies
@@ -24,7 +23,7 @@ from tests.compat.data.recorders.jobs import (
     PAUSED,
     WEIGHTED,
     Order,
-    print_order,
+    declare_print,
 )
 from tests.compat.data.recordings import data_of, for_releases, read, read_json
 from tests.compat.frozen import RELEASES
@@ -125,7 +124,7 @@ async def test_results_cancellations_and_checkpoints_are_kept(conn, release):
 
     assert await queue.enqueue(ids["completed"], "sent again") == emq.DUPLICATE
     assert await queue.result(ids["completed"]) == BINARY
-    with pytest.raises(Cancelled):
+    with pytest.raises(emq.Cancelled):
         await queue.result(ids["cancelled"])
     assert await queue.restore(ids["checkpointed"]) == b"page 7"
     assert await run_jobs(queue) == [b"checkpointed"]
@@ -135,7 +134,7 @@ async def test_results_cancellations_and_checkpoints_are_kept(conn, release):
 async def test_natural_keys_are_held_and_released(conn, release):
     queue, ids = conn.queue("keys"), IDS[release]["keys"]
     for key, id in ids.items():
-        assert await queue.enqueue("again", key=key) == (emq.DUPLICATE, id)
+        assert await queue.enqueue(emq.mint("JOB"), "again", key=key) == (emq.DUPLICATE, id)
 
     assert await run_jobs(queue) == [b"debounced", b"throttled", b"unique"]
 
@@ -178,29 +177,32 @@ async def test_missed_repeats_fire_once_and_stay_registered(release, empty_serve
 
 
 @releases_with("tasks")
-async def test_task_receives_its_arguments(conn):
-    calls = []
+async def test_waiting_call_runs_on_an_apps_task_of_that_name(conn, release):
+    """Up to 0.11.0, the recorded call was made by a task without an app, which `@emq.task` had declared."""
+    app, calls = emq.App(conn.url), []
 
-    @emq.task
+    @app.task(queue="tasks")
     async def send_letter(to: str, on: date, copies: int = 1) -> None:
         calls.append((to, on, copies))
 
-    await emq.Worker(conn.queue("tasks"), emq.tasks(send_letter)).run(until_empty=True)
+    await emq.Worker(conn.queue("tasks"), emq.tasks(app)).run(until_empty=True)
 
     assert calls == [("Вера", date(2026, 5, 14), 2)]
+    assert await send_letter.async_handle(IDS[release]["tasks"]["call"]).status() == "completed"
 
 
 @releases_with("task_options")
 async def test_tasks_keep_their_options_typed_arguments_and_results(conn, release):
     queue, ids, calls = conn.queue("task_options"), IDS[release]["task_options"], {}
+    app = emq.App(conn.url)
 
-    @emq.task(name="print")
+    @app.task(queue=queue.name, name="print")
     async def handle(job: emq.HeldJob, order: Order, label: str) -> None:
         calls[label] = (order, job.attempt, job.group)
 
-    assert await print_order.handle(queue, ids["completed"]).result() == ORDER
+    assert await declare_print(queue).async_handle(ids["completed"]).result() == ORDER
 
-    await emq.Worker(queue, emq.tasks(handle)).run(until_empty=True)
+    await emq.Worker(queue, emq.tasks(app)).run(until_empty=True)
 
     first_attempts = dict.fromkeys(("delayed", "throttled", "debounced"), (ORDER, 1, None))
     assert calls == first_attempts | {"retried": (ORDER, 2, None), "in a lane": (ORDER, 1, LIMITED)}
@@ -255,7 +257,7 @@ async def test_parents_of_dead_children_follow_their_policies(conn, release):
     for name in ("fail: dead", "fail: parent"):
         await queue.dead_letters.requeue(ids[name])
     assert await run_jobs(queue) == [b"fail: dead", b"fail: parent"]
-    with pytest.raises(WrongState):
+    with pytest.raises(emq.WrongState):
         await queue.dead_letters.requeue(ids["abandoned parent"])
 
 
@@ -298,13 +300,13 @@ async def test_cancelled_jobs_keep_their_lane_places_until_vacated_or_expired(co
 
 @releases_with("unknown_tasks")
 async def test_job_that_waited_for_its_task_has_used_no_attempt(conn):
-    attempts = []
+    app, attempts = emq.App(conn.url), []
 
-    @emq.task(name="scan")
+    @app.task(queue="unknown_tasks")
     async def scan(job: emq.HeldJob) -> None:
         attempts.append(job.attempt)
 
-    await emq.Worker(conn.queue("unknown_tasks"), emq.tasks(scan)).run(until_empty=True)
+    await emq.Worker(conn.queue("unknown_tasks"), emq.tasks(app)).run(until_empty=True)
 
     assert attempts == [1]
 
@@ -314,7 +316,8 @@ async def test_time_that_a_job_waited_for_its_task_still_counts(conn, release):
     queue, id = conn.queue("unknown_tasks"), IDS[release]["unknown_tasks"]["waiting"]
     claims = int((await queue.admin.job(id))["attempts"])
 
-    await emq.Worker(queue, emq.tasks(print_order, wait_for_worker=0.001)).run(until_empty=True)
+    handler = emq.tasks(declare_print(queue).app, wait_for_worker=0.001)
+    await emq.Worker(queue, handler).run(until_empty=True)
 
     assert await queue.admin.state(id) == "dead"
     assert int((await queue.admin.job(id))["attempts"]) == claims + 1  # it did not wait again

@@ -5,6 +5,7 @@ Since 0.6.0, the jobs of two kept rows are absent: "finished" has a receipt and 
 
 from __future__ import annotations
 
+import time
 from datetime import timedelta
 
 import pytest
@@ -12,7 +13,6 @@ import redis
 from sqlalchemy import NullPool, create_engine, make_url, text
 
 import emq
-from emq.ids import unix_ms
 from tests.compat.data import database_dump, queue_dump
 from tests.compat.data.recorders.kept_rows import RECEIPTS_KEY
 from tests.compat.data.recordings import data_of, for_releases, read, read_json, resume
@@ -42,7 +42,7 @@ def run_worker(release, empty_database_url, emq_server):
         files = data_of(release) / recorder / make_url(empty_database_url).get_backend_name()
         database_dump.load(read(files / "database.gz"), empty_database_url)
         queue_dump.load(files / "queue.json", emq_server, age=DOWNTIME)
-        stopped_ms = unix_ms() - DOWNTIME // timedelta(milliseconds=1)
+        stopped_ms = time.time_ns() // 1_000_000 - DOWNTIME // timedelta(milliseconds=1)
         with create_engine(empty_database_url, poolclass=NullPool).begin() as tx:
             tx.execute(SHIFT_TIMES, {"ms": stopped_ms - read_json(files / "queue.json")["at_ms"]})
 

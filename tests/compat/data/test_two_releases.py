@@ -1,21 +1,33 @@
-"""A database that versions 0.2.0 and 0.3.0 wrote together opens whole, with the points that 0.3.0 would have shown."""
+"""A database that versions 0.2.0 and 0.3.0 wrote together opens whole, with the points that 0.3.0 would have shown.
+
+The two versions took turns over two dailies. The first was on a Sunday that ended a month, and 0.2.0 counted it for the
+next day, week and month. ``repaired.json`` is the `points` table after 0.3.0's own sweep had corrected it.
+"""
 
 from __future__ import annotations
 
 import asyncio
+from datetime import datetime
+from functools import partial
+from zoneinfo import ZoneInfo
 
 import pytest
 from sqlalchemy import make_url
 
+from codemojex.local.telegram import LocalTelegram
 from codemojex.store import revision
-from codemojex.testing.setup import Servers
+from codemojex.testing.setup import Servers, Setup, running_game
 from tests.compat.data import database_dump, leaderboards
-from tests.compat.data.record_two_releases import FOLDER
 from tests.compat.data.recorders.stage import QUEUE
-from tests.compat.data.recorders.two_releases import PLAYERS, TURNS, ZONE, running
-from tests.compat.data.recordings import read, read_json
+from tests.compat.data.recordings import data_of, read, read_json
 from tests.compat.data.rows import as_text, losses, read_tables
 from tests.support.commands import run_codemojex
+
+FOLDER = data_of("e6a0543") / "with-71dd5f3"
+ZONE = "Asia/Tokyo"
+RESTARTED_AT = datetime(2026, 6, 1, 1, 10, tzinfo=ZoneInfo(ZONE))
+PLAYERS = {"Ada": 7001, "Bo": 7002, "Cy": 7003, "Dee": 7004, "Eli": 7005}
+TOKEN = "7000000001:" + "x" * 35
 
 
 @pytest.fixture
@@ -65,11 +77,20 @@ def test_a_failed_repair_changes_nothing_and_can_be_run_again(url, files, monkey
     assert points_in(url) == sorted(map(as_text, read_json(files / "repaired.json")))
 
 
-async def test_the_open_daily_counts_once_when_this_version_settles_it(url, emq_server, tmp_path):
+async def test_the_open_daily_counts_once_when_this_version_settles_it(
+    url, emq_server, tmp_path, monkeypatch
+):
     await asyncio.to_thread(revision.upgrade, url, ZONE)
     early = +leaderboards.settled(read_tables(url), "2026-06-01", "unsettled_points")
+    setup = Setup(secret=None, at=RESTARTED_AT, settings={"daily_tz": ZONE})
+    monkeypatch.setattr("codemojex.testing.setup.LocalTelegram", partial(LocalTelegram, TOKEN))
 
-    async with running(Servers(emq_server, QUEUE, url, tmp_path), TURNS["repair"]) as game:
+    async with running_game(setup, Servers(emq_server, QUEUE, url, tmp_path)) as game:
+        for counter in ("update", "message"):
+            game.telegram.world.counters.advance_past(counter, 1_070_000)  # past the recorded ids
+        for name, id in PLAYERS.items():
+            await game.person(name, id=id)
+        await game.sweep()
         await game.ends_well()
         await game.pass_time(days=1)
         await game.ends_well()

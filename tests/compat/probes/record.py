@@ -3,33 +3,13 @@
 import os
 from pathlib import Path
 
-import pytest
-
-from . import button_effects, buttons, declared, defaults, django_backend, miniapp, operations, python_api
+from . import button_effects, buttons
 
 
 def write(name, lines):
     lines = sorted(set(lines))
     assert lines
     Path(os.environ["RECORD_TO"], f"{name}.txt").write_text("".join(f"{line}\n" for line in lines), "utf-8")
-
-
-def test_record_static_interface():
-    write("python", python_api.describe())
-    write("python_defaults", defaults.describe_python())
-    write("declared", declared.describe())
-    write("flag_defaults", defaults.describe_flags())
-    write("django", django_backend.describe())
-
-
-async def test_record_operations(game):
-    for name, lines in (await operations.describe(game)).items():
-        write(name, lines)
-
-
-@pytest.mark.game(**miniapp.SETUP)
-async def test_record_miniapp(game):
-    write("miniapp", await miniapp.describe(game))
 
 
 async def test_record_buttons(game):

@@ -1,4 +1,4 @@
-"""An app gains schedules, limits and priorities in a rolling deploy, beside a worker of 0.4.0, which has none."""
+"""An app gains schedules, limits and priorities beside a worker of the previous release, and is rolled back."""
 
 from __future__ import annotations
 
@@ -43,25 +43,23 @@ async def urgent() -> str:
     return emq.__version__
 """
 
-# A declaration lasts two seconds instead of a minute.
+# A worker checks the declarations more often than usual. None expires during the test.
 HURRY = """
-from emq.queue import declarations
 from emq.worker.upkeep import declarer
-declarations.DECLARATION_TTL_S, declarer.SYNC_INTERVAL_S = 2, 0.2
+declarer.SYNC_INTERVAL_S = 0.2
 """
 
 
 @pytest.fixture
 def start(tmp_path, emq_server):
-    releases.require(releases.VERSION_0_4)
+    releases.require()
     (tmp_path / "notes").touch()
-    (tmp_path / "old.py").write_text(TASKS)
-    (tmp_path / "new.py").write_text(TASKS + HURRY)
+    (tmp_path / "jobs.py").write_text(TASKS + HURRY)
 
     @contextlib.contextmanager
     def start(release, has_options=False):
         env = {"PYTHONPATH": str(release.root), "REDIS_URL": emq_server, "HAS_OPTIONS": "1" * has_options}
-        command = [sys.executable, "-m", "emq", "work", "new:app" if release is releases.NEW else "old:app"]
+        command = [sys.executable, "-m", "emq", "work", "jobs:app"]
         with subprocess.Popen(command, cwd=tmp_path, env=os.environ | env) as worker:
             try:
                 yield
@@ -97,16 +95,18 @@ def test_new_options_hold_beside_an_old_worker_and_end_when_they_are_removed(
         )
         return len(versions) == 2
 
-    with start(releases.VERSION_0_4):
-        assert urgent.prepare().after(urgent.prepare()).enqueue().result(60) == releases.VERSION_0_4.version
+    with start(releases.OLD):
+        assert urgent.prepare().after(urgent.prepare()).enqueue().result(60) == releases.OLD.version
         with start(releases.NEW, has_options=True):
             eventually(lambda: settings() == [1, 1, 1])
             eventually(both_have_called_the_partner)
             eventually(lambda: len(noted("tick")) >= 8)
             (repeat,) = queue.repeats.browse()
-        assert settings() == [1, 1, 1]  # the old worker obeys them, and never withdraws them
-        with start(releases.NEW):
-            eventually(lambda: settings() == [0, 0, 0])
+        assert settings() == [1, 1, 1]
+        # After the rollback, the new worker's declarations expire, and the old worker withdraws their settings.
+        declarations = queue.call(lambda q: q.conn.command("KEYS", f"{keys.declared}?*"))
+        queue.call(lambda q: q.conn.command("DEL", *declarations))
+        eventually(lambda: settings() == [0, 0, 0])
 
     occurrences = Counter((emq.parse(id).unix_ms - repeat.next_ms) // repeat.every_ms for id in noted("tick"))
     assert (max(accumulate(map(int, noted("partner")))), set(occurrences.values())) == (2, {1})

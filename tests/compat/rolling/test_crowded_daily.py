@@ -21,7 +21,6 @@ from tests.compat.rolling.observer import Observer, connect
 from tests.compat.rolling.players import Crowd, Player
 from tests.support.relay import distant_database
 from tests.support.releases import NEW, OLD
-from tests.support.waiting import until
 
 SETUP = Setup(webhook=True, bots=6)
 SLOTS = [*SETUP.bot_slots, *(f"worker {number}" for number in range(8)), "notifier"]
@@ -59,13 +58,7 @@ async def test_every_guess_is_scored_once_without_a_deadlock(servers, tmp_path, 
         wrong = [(app, symbols) for number, app in enumerate(apps) for symbols in misses[: number % 4]]
 
         await asyncio.gather(*(app.guess(game.id, symbols) for app, symbols in wrong))
-        # 0.10.0's worker locks a post that another has just created, which can deadlock with any release's notifier.
-        if OLD in releases:
-            await cluster.stop("notifier")
         await asyncio.gather(*(app.guess(game.id, game.secret) for app in apps))
-        if OLD in releases:
-            await until(lambda: observer.rows("SELECT count(*) FROM days"), holds=[(PLAYERS,)].__eq__)
-            await cluster.start("notifier", NEW)
         group_ids = {id for (id,) in await observer.rows("SELECT id FROM chats")}
         await observer.until({player.id for player in players} | group_ids, "every result and post")
 

@@ -26,15 +26,11 @@ def sleep(seconds: float = 0) -> None:
     time.sleep(seconds)
 """
 
-# Each queue's release, its worker's flags, and the seconds that its jobs take. 0.5.0 writes no heartbeats,
-# and those of 0.6.0 lack the evidence for the health checks. Those of 0.8.0 do not renew declarations.
+# Each queue's release, its worker's flags, and the seconds that its jobs take.
 FLEET = {
-    "old-idle": (releases.VERSION_0_5, [], [0]),
-    "old-busy": (releases.VERSION_0_5, [], [0.1] * 2_000),
-    "old-long": (releases.VERSION_0_5, [], [3_600] * 2),
-    "no-health": (releases.VERSION_0_6, [], [3_600] * 2),
-    "0.8.0": (releases.VERSION_0_8, [], [3_600] * 2),
-    "previous": (releases.OLD, [], [3_600] * 2),
+    "old-idle": (releases.OLD, [], [0]),
+    "old-busy": (releases.OLD, [], [0.1] * 2_000),
+    "old-long": (releases.OLD, [], [3_600] * 2),
     "polling": (releases.NEW, ["--poll", "30"], [0]),
     "long": (releases.NEW, [], [3_600] * 2),
     "killed": (releases.NEW, [], [3_600] * 2),
@@ -42,8 +38,7 @@ FLEET = {
 
 
 async def test_only_the_killed_worker_of_a_mixed_fleet_is_reported(tmp_path, emq_server):
-    for release in (releases.VERSION_0_5, releases.VERSION_0_6, releases.VERSION_0_8, releases.OLD):
-        releases.require(release)
+    releases.require()
     (tmp_path / "jobs.py").write_text(TASKS)
     async with emq.connect(emq_server) as conn, contextlib.AsyncExitStack() as stack:
         queues, workers = {name: conn.queue(name) for name in FLEET}, {}

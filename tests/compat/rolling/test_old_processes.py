@@ -6,25 +6,21 @@ import asyncio
 import contextlib
 import signal
 
-import pytest
-
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store import revision
 from tests.compat.data.recorders.stage import select
 from tests.compat.rolling.processes import Launcher
 from tests.support import releases
-from tests.support.releases import NEW, VERSION_0_2, VERSION_0_3
+from tests.support.releases import NEW, VERSION_0_2
 from tests.support.waiting import until
 
 
-@pytest.mark.parametrize("migrated_by", [VERSION_0_2, VERSION_0_3], ids=lambda release: release.version)
-async def test_db_upgrade_says_what_to_stop(empty_database_url, valkey_url, queue, tmp_path, migrated_by):
+async def test_db_upgrade_says_what_to_stop(empty_database_url, valkey_url, queue, tmp_path):
     url = empty_database_url
+    releases.require(VERSION_0_2)
     async with contextlib.AsyncExitStack() as stack:
         telegram, launchers = await stack.enter_async_context(LocalTelegram()), {}
-        for release in {VERSION_0_2, migrated_by, NEW}:
-            if release is not NEW:
-                releases.require(release)
+        for release in (VERSION_0_2, NEW):
             launchers[release] = stack.enter_context(contextlib.closing(Launcher(release, tmp_path)))
         await asyncio.gather(*(launcher.verify() for launcher in launchers.values()))
         settings = {
@@ -44,7 +40,7 @@ async def test_db_upgrade_says_what_to_stop(empty_database_url, valkey_url, queu
             assert worker.code is None, worker.output
             return bool(select(url, "SELECT pid FROM heartbeats"))
 
-        await start(migrated_by, "db", "upgrade").succeeds()
+        await start(VERSION_0_2, "db", "upgrade").succeeds()
         worker = start(VERSION_0_2, "worker")
         await until(has_heartbeat, "the worker sends a heartbeat")
         old_revision = revision.revision_at(url)

@@ -1,4 +1,4 @@
-"""Workers of the previous release, or of 0.5.0, which has no receipts, share an outbox with this one. Jobs run once."""
+"""Workers of the previous release share an outbox with this one. Jobs run once."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import sys
 import pytest
 
 from tests.emq.outbox.shops import AppShop
-from tests.support.releases import NEW, OLD, VERSION_0_5, require
+from tests.support.releases import NEW, OLD, require
 from tests.support.waiting import eventually
 
 TASKS = """
@@ -85,33 +85,26 @@ class Fleet:
         assert sorted(label for label, _ in self.runs()) == sorted(self.labels)
 
 
-@pytest.fixture(params=[OLD, VERSION_0_5], ids=lambda release: release.version)
-def old(request):
-    require(request.param)
-    return request.param
-
-
 @pytest.fixture
 def fleet(empty_database_url, emq_server, tmp_path):
+    require(OLD)
     with AppShop(empty_database_url, emq_server, "default") as shop:
         yield Fleet(shop, emq_server, tmp_path)
 
 
-def test_a_mixed_fleet_runs_each_job_once(old, fleet):
-    marks = {None, ""} if old is VERSION_0_5 else {""}
-
+def test_a_mixed_fleet_runs_each_job_once(fleet):
     def both_have_run_jobs() -> bool:
         fleet.commit()
         return len({version for _, version in fleet.runs()}) == 2
 
-    def both_have_sent_rows() -> bool:
+    def rows_are_sent() -> bool:
         fleet.commit()
-        return {row.error for row in fleet.shop.rows()[-40:] if row.sent_ms} == marks
+        return {row.error for row in fleet.shop.rows()[-40:] if row.sent_ms} == {""}
 
-    with fleet.worker(old), fleet.worker(NEW):
+    with fleet.worker(OLD), fleet.worker(NEW):
         eventually(both_have_run_jobs)
         fleet.queue.admin.pause()
-        eventually(both_have_sent_rows)
+        eventually(rows_are_sent)
         for row in fleet.shop.rows():  # each release now takes rows that the other has sent
             fleet.shop.edit(row, due_ms=1)
         eventually(lambda: all(row.due_ms > 1 for row in fleet.shop.rows()))
@@ -121,8 +114,8 @@ def test_a_mixed_fleet_runs_each_job_once(old, fleet):
 
 @pytest.mark.parametrize("overnight", [False, True], ids=["at once", "after a night"])
 @pytest.mark.parametrize("is_rollback", [False, True], ids=["upgrade", "rollback"])
-def test_a_release_takes_over_the_rows_of_the_other(old, fleet, is_rollback, overnight):
-    first, second = (NEW, old) if is_rollback else (old, NEW)
+def test_a_release_takes_over_the_rows_of_the_other(fleet, is_rollback, overnight):
+    first, second = (NEW, OLD) if is_rollback else (OLD, NEW)
     fleet.leave_rows_of_every_kind(first)
     if overnight:
         fleet.pass_night()

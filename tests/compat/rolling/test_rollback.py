@@ -17,7 +17,7 @@ from tests.support import releases
 from tests.support.releases import BEFORE_MIGRATION
 
 
-async def test_after_a_downgrade_under_its_bot_the_previous_release_backs_up_and_restores(
+async def test_after_a_downgrade_under_its_bot_an_earlier_release_backs_up_and_restores(
     empty_database_url, valkey_url, queue, tmp_path
 ):
     url, file = empty_database_url, str(tmp_path / "game.backup")

@@ -1,4 +1,4 @@
-"""A schedule through a rolling deploy and a rollback, beside a worker of an earlier release."""
+"""A schedule through a rolling deploy and a rollback, beside a worker of the previous release."""
 
 from __future__ import annotations
 
@@ -39,15 +39,9 @@ def queue(emq_server):
         yield producer.queue("default")
 
 
-# A worker of 0.8.0 does not renew the declarations of its schedules in its heartbeat, as later ones do.
-@pytest.fixture(params=[releases.OLD, releases.VERSION_0_8], ids=lambda release: release.version)
-def old(request):
-    releases.require(request.param)
-    return request.param
-
-
 @pytest.fixture
 def start(tmp_path, emq_server, queue):
+    releases.require()
     (tmp_path / "runs").touch()
     (tmp_path / "tasks.py").write_text(TASKS)
 
@@ -66,9 +60,7 @@ def start(tmp_path, emq_server, queue):
     return start
 
 
-def test_each_occurrence_runs_once_through_a_change_a_loss_of_data_and_a_rollback(
-    old, start, queue, tmp_path
-):
+def test_each_occurrence_runs_once_through_a_change_a_loss_of_data_and_a_rollback(start, queue, tmp_path):
     keys, occurrences = emq.Keyspace("default"), 0
     declaration = keys.declared + "task:report"
 
@@ -91,7 +83,7 @@ def test_each_occurrence_runs_once_through_a_change_a_loss_of_data_and_a_rollbac
         eventually(lambda: command("PTTL", declaration) > 60_000)
 
     with contextlib.ExitStack() as new_worker:
-        with start(old, days=1):
+        with start(releases.OLD, days=1):
             fall_due(days=1)
             new_worker.enter_context(start(releases.NEW, days=2))
             fall_due(days=2)
@@ -103,7 +95,7 @@ def test_each_occurrence_runs_once_through_a_change_a_loss_of_data_and_a_rollbac
         eventually(lambda: intervals() == [2])
         command("FLUSHALL")
         eventually(lambda: command("EXISTS", declaration))
-        with start(old, days=0):
+        with start(releases.OLD, days=0):
             wait_for_renewal()
             fall_due(days=2)
             new_worker.close()

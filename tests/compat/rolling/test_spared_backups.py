@@ -17,12 +17,11 @@ async def test_operator_is_alerted_and_no_release_rotates_the_newer_backups(
     short_folder, empty_postgres_url, valkey_url, queue
 ):
     releases.require()
-    releases.require(releases.VERSION_0_9)  # the last release that knows nothing of spared backups
     async with contextlib.AsyncExitStack() as stack:
         telegram = await stack.enter_async_context(LocalTelegram())
-        new, *earlier = launchers = [
+        new, old = launchers = [
             stack.enter_context(contextlib.closing(Launcher(release, short_folder)))
-            for release in (releases.NEW, releases.VERSION_0_9, releases.OLD)
+            for release in (releases.NEW, releases.OLD)
         ]
         await asyncio.gather(*(launcher.verify() for launcher in launchers))
         bot, operator = Bot(short_folder, telegram, None), telegram.person("Ada")
@@ -54,15 +53,14 @@ async def test_operator_is_alerted_and_no_release_rotates_the_newer_backups(
         await restarted.until_logged("backup.written")
         await stop(restarted)
 
-        # Each earlier release finds a backup that is due for rotation, as it would on the next day.
-        for old in earlier:
-            for entry in read_catalog(bot.backups.path, bot.id).backups:
-                (bot.backups.path / entry.name).unlink()
-            own_backup = bot.take_daily_backup(times[0], kept=7)
-            rolled_back = old.start(["up"], settings, rate_limits=True)
-            await rolled_back.until_logged("backup.written")
-            await until(lambda file=own_backup: not file.exists(), "it has rotated the backups")
-            await stop(rolled_back)
+        # The previous release finds a backup that is due for rotation, as it would on the next day.
+        for entry in read_catalog(bot.backups.path, bot.id).backups:
+            (bot.backups.path / entry.name).unlink()
+        own_backup = bot.take_daily_backup(times[0], kept=7)
+        rolled_back = old.start(["up"], settings, rate_limits=True)
+        await rolled_back.until_logged("backup.written")
+        await until(lambda: not own_backup.exists(), "it has rotated the backups")
+        await stop(rolled_back)
 
         # The right database is not older than the wrong one's backup, so that backup stays in the catalog.
         bot.record_time(datetime.now(UTC), empty_postgres_url)

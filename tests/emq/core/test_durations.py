@@ -8,7 +8,7 @@ import pytest
 
 import emq
 from emq.durations import to_ms
-from tests.compat.probes.python_api import public_values
+from tests.support.public_api import public_values
 
 SECOND, MINUTE = timedelta(seconds=1), timedelta(minutes=1)
 

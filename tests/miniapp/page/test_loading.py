@@ -6,7 +6,6 @@ import itertools
 from datetime import UTC, datetime
 
 import pytest
-from aiohttp import web
 from playwright.async_api import expect
 
 from codemojex.miniapp import site
@@ -169,29 +168,14 @@ async def test_a_page_whose_version_is_gone_reloads_once(game, gateway, visitor,
     assert len(loads) == 2
 
 
-@pytest.mark.parametrize("release", releases.EARLIER, ids=lambda release: release.version)
-async def test_an_open_page_survives_upgrades_with_its_draft(
-    game, gateway, visitor, tmp_path, monkeypatch, release
-):
-    releases.require(release)
-    released, server = release.root / "codemojex/miniapp/static", game.app.watched.miniapp
+async def test_an_open_page_survives_upgrades_with_its_draft(game, gateway, visitor, tmp_path, monkeypatch):
+    releases.require()
+    server = game.app.watched.miniapp
     current_site = server.site
-
-    async def released_file(request: web.BaseRequest) -> web.StreamResponse:
-        if request.path != "/":
-            return web.FileResponse(released / request.path.removeprefix("/static/"))
-        page = (released / "index.html").read_text("utf-8").replace('src="{{telegram_script}}"', "")
-        return web.Response(text=page, content_type="text/html")
-
-    if release is releases.VERSION_0_2:  # it served its files as they are
-        gateway.fail("^/($|static/)", released_file)
-    else:
-        with monkeypatch.context() as patch:
-            patch.setattr(site, "STATIC_DIR", released)
-            server.site = site.Site(gateway.url)
+    with monkeypatch.context() as patch:
+        patch.setattr(site, "STATIC_DIR", releases.OLD.root / "codemojex/miniapp/static")
+        server.site = site.Site(gateway.url)
     app = await visitor.opens()
-    # These releases define their receiver too late for Android's first call.
-    visitor.phone.faults[:] = [fault for fault in visitor.phone.faults if "(reading 'WebView')" not in fault]
     await app.composes(FAR[:2])
     server.site = current_site
     gateway.restart()

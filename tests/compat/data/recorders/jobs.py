@@ -66,11 +66,16 @@ ORDER = Order(
 )
 
 
-@emq.task(name="print", attempts=3, timeout=30, backoff=60)
 async def print_order(order: Order, label: str) -> Order:
     if label == "retried":
         raise emq.Again(error="out of ink")
     return order
+
+
+def declare_print(queue: emq.Queue) -> emq.AppTask:
+    """Return `print_order` as the only task of a new app."""
+    app = emq.App(queue.conn.url)
+    return app.task(queue=queue.name, name="print", attempts=3, timeout=30, backoff=60)(print_order)
 
 
 class Ids(dict[str, str]):
@@ -85,7 +90,7 @@ class Ids(dict[str, str]):
 @contextlib.asynccontextmanager
 async def working(queue: emq.Queue) -> AsyncIterator[None]:
     """Run a worker whose only task is `print_order`."""
-    worker = emq.Worker(queue, emq.tasks(print_order))
+    worker = emq.Worker(queue, emq.tasks(declare_print(queue).app))
     running = asyncio.create_task(worker.run())
     yield
     worker.stop()
@@ -93,7 +98,7 @@ async def working(queue: emq.Queue) -> AsyncIterator[None]:
 
 
 async def states(conn: emq.Connector, ids: Ids) -> None:
-    queue, admin = emq.Jobs(conn, "states"), emq.Admin(conn, "states")
+    queue = conn.queue("states")
     await queue.enqueue_many(
         [ids.job(name) for name in ("completed", "dead", "retried", "abandoned", "held")]
     )
@@ -102,7 +107,7 @@ async def states(conn: emq.Connector, ids: Ids) -> None:
     await queue.retry(dead.id, dead.token, max_attempts=1, error="out of paper")
     await queue.retry(retried.id, retried.token, delay_ms=MINUTE_MS, error="try later")
     await queue.extend_lock(held.id, held.token, DAY_MS)
-    await admin.add_log(dead.id, "printing")
+    await queue.admin.add_log(dead.id, "printing")
     await queue.enqueue(*ids.job("pending"))
     await queue.enqueue(ids.job("binary")[0], BINARY)
     await queue.enqueue_in(*ids.job("due"), MINUTE_MS)
@@ -110,12 +115,12 @@ async def states(conn: emq.Connector, ids: Ids) -> None:
 
 
 async def paused(conn: emq.Connector, ids: Ids) -> None:
-    await emq.Jobs(conn, "paused").enqueue(*ids.job("pending"))
-    await emq.Admin(conn, "paused").pause()
+    await conn.queue("paused").enqueue(*ids.job("pending"))
+    await conn.queue("paused").admin.pause()
 
 
 async def lanes(conn: emq.Connector, ids: Ids) -> None:
-    queue = emq.Lanes(conn, "lanes")
+    queue = conn.queue("lanes").lanes
     await queue.limit(LIMITED, 1)
     await queue.enqueue_many([(LIMITED, *ids.job(f"limited {n}")) for n in range(3)])
     await queue.claim(lease_ms=MINUTE_MS)
@@ -166,12 +171,10 @@ async def repeats(conn: emq.Connector, ids: Ids) -> None:
 
 
 async def tasks(conn: emq.Connector, ids: Ids) -> None:
-    @emq.task
+    @emq.App(conn.url).task(queue="tasks")
     async def send_letter(to: str, on: date, copies: int = 1) -> None: ...
 
-    id, payload = send_letter.job("Вера", date(2026, 5, 14), copies=2)
-    ids["call"] = str(id)
-    await conn.queue("tasks").enqueue(id, payload)
+    ids["call"] = (await send_letter.aenqueue("Вера", date(2026, 5, 14), copies=2)).id
 
 
 async def task_options(conn: emq.Connector, ids: Ids) -> None:
@@ -185,8 +188,9 @@ async def task_options(conn: emq.Connector, ids: Ids) -> None:
         "debounced": {"key": "debounced", "debounce": 60},
         "in a lane": {"lane": LIMITED},
     }
+    task = declare_print(queue)
     for label, chosen in options.items():
-        ids[label] = str((await print_order.using(**chosen).enqueue(queue, ORDER, label)).id)
+        ids[label] = (await task.using(**chosen).aenqueue(ORDER, label)).id
         if label == "retried":
             async with working(queue):
                 while await queue.admin.states(list(ids.values())) != ["completed", "scheduled"]:
@@ -290,11 +294,11 @@ async def stopping(conn: emq.Connector, ids: Ids) -> None:
 async def unknown_tasks(conn: emq.Connector, ids: Ids) -> None:
     """A job waits for a worker that has its task."""
 
-    @emq.task(name="scan")
+    @emq.App(conn.url).task(queue="unknown_tasks")
     async def scan() -> None: ...
 
     queue = conn.queue("unknown_tasks")
-    ids["waiting"] = str((await scan.enqueue(queue)).id)
+    ids["waiting"] = (await scan.aenqueue()).id
     async with working(queue):
         while "waited" not in await queue.admin.job(ids["waiting"]):
             await asyncio.sleep(0.01)
@@ -318,10 +322,10 @@ async def generation(conn: emq.Connector, _: Ids) -> None:
 
 async def lingering(conn: emq.Connector, ids: Ids) -> None:
     """A task with one attempt has completed. Its result has expired, but its id is taken for another minute."""
-    charge = emq.task(name="charge", attempts=1)(lambda: "paid")
-    queue = conn.queue("lingering", remember_ms=0)
-    ids["completed"] = str((await charge.enqueue(queue)).id)
-    await emq.Worker(queue, emq.tasks(charge)).run(until_empty=True)
+    app, queue = emq.App(conn.url), conn.queue("lingering", remember_ms=0)
+    charge = app.task(queue=queue.name, name="charge", attempts=1)(lambda: "paid")
+    ids["completed"] = (await charge.aenqueue()).id
+    await emq.Worker(queue, emq.tasks(app)).run(until_empty=True)
 
 
 async def declarations(conn: emq.Connector, ids: Ids) -> None:
@@ -336,7 +340,7 @@ async def declarations(conn: emq.Connector, ids: Ids) -> None:
 async def failure_origins(conn: emq.Connector, ids: Ids) -> None:
     """A task has died, and the signal that names it has not reached its parent's queue."""
     queue, other = conn.queue("failure_origins"), conn.queue("failure_origins.other")
-    id, payload = print_order.job(ORDER, "child")
+    id, payload = declare_print(other).job(ORDER, "child")
     ids["child"] = str(id)
     await queue.flows.enqueue(emq.Flow(ids.job("parent"), [emq.Child((id, payload), queue=other.name)]))
     [child] = await other.claim_batch(1)

@@ -1,1 +1,0 @@
-"""Runs programs written for earlier releases against the working tree: ``make test-release``."""
