@@ -56,50 +56,37 @@ def db_upgrade(
 
 @db.command("downgrade")
 def db_downgrade(
-    force: Annotated[
-        bool, typer.Option("--force", help="Proceed even if points from deleted games would be lost.")
-    ] = False,
-    as_json: Json = False,
     to: Annotated[
-        str,
-        typer.Option(
-            "--to",
-            metavar="VERSION",
-            help="The version to return to, from 0.1.0 to 0.11.0.",
-        ),
-    ] = "0.1.0",
-    yes: Annotated[bool, typer.Option("--yes", "-y", help="Skip the confirmation prompt.")] = False,
+        str | None,
+        typer.Option("--to", metavar="VERSION", help="Required. The version to return to: 0.3.0 or later."),
+    ] = None,
+    as_json: Json = False,
+    yes: Annotated[bool, typer.Option("--yes", "-y", help="Confirm without a prompt.")] = False,
 ) -> None:
     """Roll back the schema to an earlier version, keeping every game. Stop all processes first.
 
-    In a terminal, the command lists what it will delete and asks for confirmation. It then saves a backup in
-    BACKUP_DIR, or else beside a SQLite database or in the data folder. Versions from 0.3.0 also run without one.
+    The command lists what it will delete and asks for confirmation; without a terminal, add --yes. It then saves a
+    backup in BACKUP_DIR, or else beside a SQLite database or in the data folder. A systemd service needs only
+    `deploy --rollback`.
     """
     from codemojex.cli import downgrade
     from codemojex.cli.safety_backups import back_up_before, describe_undo
     from codemojex.store import backups, revision
 
-    if to not in revision.RELEASE_REVISIONS:
-        versions = ", ".join(reversed(revision.RELEASE_REVISIONS))
-        raise typer.BadParameter(f"must be one of {versions}, not {to!r}", param_hint="--to")
+    if to is None or to not in revision.RELEASE_REVISIONS:
+        raise typer.BadParameter(downgrade.describe_bad_version(to), param_hint="--to")
     settings, target_revision = load_admin_settings(), revision.RELEASE_REVISIONS[to]
     backups.require_unused(settings.store_url)
-    current_revision = revision.check_downgrade(settings.store_url, to=target_revision, force=force)
+    current_revision = revision.check_downgrade(settings.store_url, to=target_revision)
     backup_file = None
     if current_revision != target_revision:
-        if not yes and sys.stdin.isatty():
+        if not yes:
             downgrade.confirm(_display_name(settings.store_url), current_revision, to)
         backup_file = back_up_before("downgrade", settings, settings.store_url, current_revision)
         backups.require_unused(settings.store_url)  # a bot may have started in the meantime
-    lines = [revision.downgrade(settings.store_url, to=target_revision, force=force)]
+    lines = [revision.downgrade(settings.store_url, to=target_revision)]
     if backup_file is not None:
         lines.append(describe_undo(backup_file, settings, settings.store_url))
-    if to == "0.1.0":
-        lines += [
-            "This is the schema of version 0.1.0, without points or the Mini App's notes. For a later version, "
-            "run its `codemojex db upgrade`, which rebuilds the points.",
-            "Version 0.1.0 deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0.",
-        ]
     _print_result(settings, as_json, lines, {"revision": target_revision, "backup": backup_file})
 
 

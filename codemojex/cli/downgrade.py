@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import sys
+
 import typer
 
 from codemojex.cli import echo
+from codemojex.config.errors import CommandError
 from codemojex.store.revision import RELEASE_REVISIONS
 
 LOSSES = {
@@ -28,12 +31,26 @@ LOSSES = {
         "pending rematch invitations",
     ),
 }
-"""What undoing each migration deletes. Those before 0038 are listed together, under the first of each release."""
+"""What undoing each migration deletes.
+
+Those before 0038 are listed together, under the first of each release. Only `deploy` undoes them, after a failed
+upgrade.
+"""
 
 
 def losses(current_revision: str, target_revision: str) -> list[str]:
     """Return descriptions of the data that a downgrade deletes."""
     return [loss for each in LOSSES if target_revision < each <= current_revision for loss in LOSSES[each]]
+
+
+def describe_bad_version(to: str | None) -> str:
+    """Return the error for a --to that is missing or names no version that the command can return to."""
+    versions = ", ".join(reversed(RELEASE_REVISIONS))
+    given = "but it is missing" if to is None else f"not {to!r}"
+    return (
+        f"must be one of {versions}, {given}. To undo the last upgrade of a service, run "
+        "`codemojex deploy --rollback`. To return to an older version, restore a backup that it made."
+    )
 
 
 def confirm(database: str, current_revision: str, to: str) -> None:
@@ -43,7 +60,9 @@ def confirm(database: str, current_revision: str, to: str) -> None:
     echo(f"Downgrading {database} to version {to} {effect}", err=True)
     for loss in deleted:
         echo(f"  - {loss}", err=True)
-    echo("A backup is saved first. To choose another version, use --to.", err=True)
+    if not sys.stdin.isatty():
+        raise CommandError("Nothing was changed. To downgrade without a terminal, add --yes.")
+    echo("A backup is saved first.", err=True)
     if not typer.confirm("Downgrade?", err=True):
         echo("Nothing was changed.", err=True)
         raise typer.Abort

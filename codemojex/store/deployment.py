@@ -118,11 +118,6 @@ def record_deletions(
 HAS_DELETED_GAMES = exists().where(deployment.c.days_since.is_not(None))
 
 
-def has_deleted_games(tx: Connection) -> bool:
-    """Return whether retention has ever deleted a game, or part of one."""
-    return bool(tx.execute(select(HAS_DELETED_GAMES)).scalar_one())
-
-
 def maintenance_at(tx: Connection) -> datetime | None:
     """Return when maintenance mode was turned on, or None if it is off."""
     return tx.execute(_SELECT_MAINTENANCE_AT).scalar_one_or_none()

@@ -16,7 +16,6 @@ from sqlalchemy import URL, Connection, Engine, create_engine, event, inspect, t
 from sqlalchemy.exc import DBAPIError
 
 from codemojex.store import old_processes, postgres, version_table
-from codemojex.store.deployment import has_deleted_games
 from codemojex.store.engine import Store, translate_error
 from codemojex.store.errors import SchemaAhead, SchemaBehind, SchemaError, SchemaMissing, StoreDown, TryAgain
 from codemojex.store.indexes import (
@@ -68,8 +67,6 @@ __all__ = [
 _HEAD = "0041"
 
 RELEASE_REVISIONS = {
-    "0.1.0": "0024",
-    "0.2.0": "0030",
     "0.3.0": "0037",
     "0.4.0": "0039",
     "0.5.0": "0040",
@@ -80,8 +77,7 @@ RELEASE_REVISIONS = {
     "0.10.0": "0041",
     "0.11.0": "0041",
 }
-"""The versions that `downgrade` can return to, with their revisions."""
-_FIRST_REVISION_WITH_POINTS = "0025"
+"""The versions that `db downgrade` can return to, with their revisions."""
 
 _UPGRADE_ADVICE = "Run `codemojex db upgrade`"
 MIGRATION_ADVICE = "Run `codemojex deploy` for a systemd service, or else `codemojex db upgrade`"
@@ -277,27 +273,26 @@ def _check_old_releases(connection: Connection) -> bool:
     return False
 
 
-def check_downgrade(url: str, *, to: str, force: bool) -> str:
+def check_downgrade(url: str, *, to: str) -> str:
     """Return the database's revision, if `downgrade` can start from it. Raises the same errors."""
     target = _existing_database(url)
-    return _with_migration_lock(target, lambda connection: _check_downgrade(connection, target, to, force))
+    return _with_migration_lock(target, lambda connection: _check_downgrade(connection, target, to))
 
 
-def downgrade(url: str, *, to: str = "0024", force: bool = False) -> str:
+def downgrade(url: str, *, to: str) -> str:
     """Downgrade the schema to an earlier release's revision, keeping every game, and describe the result.
 
     This deletes the data that the earlier release has no place for, so make a backup first.
 
     Args:
-        to: one of `RELEASE_REVISIONS`, or the revision of a build that can run beside this one.
-        force: proceed even if a later upgrade could not rebuild the dropped points exactly.
+        to: one of `RELEASE_REVISIONS`, or the revision of the build to which `deploy` returns.
 
     Raises:
-        SchemaError: the database is older than ``to`` or newer than this version, or ``force`` is required.
+        SchemaError: the database is older than ``to`` or newer than this version.
         StoreDown: the database is unavailable.
     """
     target = _existing_database(url)
-    return _with_migration_lock(target, lambda connection: _downgrade(connection, target, to, force))
+    return _with_migration_lock(target, lambda connection: _downgrade(connection, target, to))
 
 
 def _existing_database(url: str) -> URL:
@@ -307,25 +302,20 @@ def _existing_database(url: str) -> URL:
     return target
 
 
-def _check_downgrade(connection: Connection, target: URL, to: str, force: bool) -> str:
+def _check_downgrade(connection: Connection, target: URL, to: str) -> str:
     current_revision = read_revision(connection)
     if current_revision is None or not to <= current_revision <= head():
         raise SchemaError(
             f"The database at {display_url(target)} must be at a revision from {to} to {head()} to downgrade, "
             f"found {current_revision or 'no tables'}."
         )
-    if to < _FIRST_REVISION_WITH_POINTS <= current_revision and not force and has_deleted_games(connection):
-        raise SchemaError(
-            "Downgrading drops points and totals. Retention has deleted games, so a later upgrade could only estimate "
-            "them. To downgrade anyway, add --force."
-        )
     return current_revision
 
 
-def _downgrade(connection: Connection, target: URL, to: str, force: bool) -> str:
+def _downgrade(connection: Connection, target: URL, to: str) -> str:
     from alembic import command
 
-    current_revision = _check_downgrade(connection, target, to, force)
+    current_revision = _check_downgrade(connection, target, to)
     if current_revision == to:
         return f"The database at {display_url(target)} is at revision {current_revision} already."
     with version_table.plain_alembic_version(connection):

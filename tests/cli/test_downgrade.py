@@ -1,4 +1,4 @@
-"""`db downgrade` asks in a terminal, and backs up the database before it deletes anything."""
+"""`db downgrade` needs a version and a confirmation, and backs up the database before it deletes anything."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from sqlalchemy import NullPool, create_engine, text
 
 from codemojex.cli.downgrade import LOSSES
 from codemojex.store import revision
-from tests.store.backups.support import add_player
 from tests.support.commands import run_codemojex
 
 pytestmark = pytest.mark.slow
 
-ADD_A_LINK = "INSERT INTO friend_links (token, player_id, created_at) VALUES ('a', 1, '2026-01-01 00:00:00')"
+ADD_A_ROOM = "INSERT INTO rooms (id, kind, title, created_at) VALUES (1, 'group', 'a', '2026-01-01 00:00:00')"
+ADD_A_CONTEST = "INSERT INTO contests (room_id, posted_day) VALUES (1, '2026-01-01')"
 
 
 def execute(url, statement):
@@ -51,22 +51,22 @@ def test_the_backup_restores_what_a_downgrade_deleted_even_after_a_second_one(ow
         assert done.returncode == 0, done.stderr
         return json.loads(done.stdout)
 
-    add_player(own_database_url, 1)
-    execute(own_database_url, ADD_A_LINK)
+    execute(own_database_url, ADD_A_ROOM)
+    execute(own_database_url, ADD_A_CONTEST)
 
-    backup = run("db", "downgrade", "--to", "0.2.0")["backup"]
+    backup = run("db", "downgrade", "--to", "0.5.0", "--yes")["backup"]
     run("db", "upgrade")
-    assert execute(own_database_url, "SELECT token FROM friend_links") == []
-    run("db", "downgrade", "--to", "0.2.0")
+    assert execute(own_database_url, "SELECT room_id FROM contests") == []
+    run("db", "downgrade", "--to", "0.5.0", "--yes")
 
     run("restore", "--replace", backup)
-    assert execute(own_database_url, "SELECT token FROM friend_links") == [("a",)]
+    assert execute(own_database_url, "SELECT room_id FROM contests") == [(1,)]
 
 
 def test_a_downgrade_changes_nothing_if_its_backup_fails(own_database_url, tmp_path):
     def downgrade():
         settings = {"DATABASE_URL": own_database_url, "BACKUP_DIR": str(tmp_path / "disk/backups")}
-        return run_codemojex("db", "downgrade", "--to", "0.2.0", "--json", home=tmp_path, **settings)
+        return run_codemojex("db", "downgrade", "--to", "0.5.0", "--yes", "--json", home=tmp_path, **settings)
 
     refused = downgrade()
     assert (refused.returncode, revision.revision_at(own_database_url)) == (1, revision.head())
@@ -83,9 +83,9 @@ def test_every_migration_says_what_its_downgrade_deletes():
 
 
 def test_a_downgrade_that_has_nothing_to_do_makes_no_backup(sqlite_url, tmp_path):
-    revision.downgrade(sqlite_url, to="0030")
+    revision.downgrade(sqlite_url, to="0037")
 
-    for version, code in (("0.2.0", 0), ("0.3.0", 1)):
+    for version, code in (("0.3.0", 0), ("0.4.0", 1)):
         done = run_codemojex("db", "downgrade", "--to", version, home=tmp_path, DATABASE_URL=sqlite_url)
         assert (done.returncode, list(tmp_path.rglob("*.backup"))) == (code, [])
 
@@ -94,29 +94,42 @@ def test_a_downgrade_that_has_nothing_to_do_makes_no_backup(sqlite_url, tmp_path
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize("typed", [b"\n", b"no\n", b"\x04"], ids=["enter", "no", "end of input"])
 def test_in_a_terminal_a_downgrade_lists_its_losses_and_needs_a_yes(sqlite_url, tmp_path, typed):
-    code, prompt = in_a_terminal(tmp_path, sqlite_url, typed)
+    code, prompt = in_a_terminal(tmp_path, sqlite_url, typed, "--to", "0.3.0")
 
     assert (code, revision.revision_at(sqlite_url)) == (130, revision.head())
-    assert [word for word in ("0.1.0", "friendships", "points", "notes") if word not in prompt] == []
+    assert [word for word in ("0.3.0", "weekly contests", "friend requests") if word not in prompt] == []
     assert list(tmp_path.rglob("*.backup")) == []
 
 
 @pytest.mark.thorough
 def test_the_prompt_lists_only_the_losses_of_this_downgrade_and_yes_skips_it(sqlite_url, tmp_path):
-    code, prompt = in_a_terminal(tmp_path, sqlite_url, b"y\n", "--to", "0.2.0")
-    assert (code, revision.revision_at(sqlite_url)) == (0, "0030")
-    assert ("friendships" in prompt, "notes" in prompt) == (True, False)
+    code, prompt = in_a_terminal(tmp_path, sqlite_url, b"y\n", "--to", "0.5.0")
+    assert (code, revision.revision_at(sqlite_url)) == (0, "0040")
+    assert ("weekly contests" in prompt, "friend" in prompt) == (True, False)
 
-    _, prompt = in_a_terminal(tmp_path, sqlite_url, b"n\n")
-    assert ("friendships" in prompt, "notes" in prompt) == (False, True)
+    _, prompt = in_a_terminal(tmp_path, sqlite_url, b"n\n", "--to", "0.3.0")
+    assert ("weekly contests" in prompt, "friend" in prompt) == (False, True)
 
-    assert in_a_terminal(tmp_path, sqlite_url, b"", "--yes") == (0, "")
-    assert revision.revision_at(sqlite_url) == "0024"
+    assert in_a_terminal(tmp_path, sqlite_url, b"", "--to", "0.3.0", "--yes") == (0, "")
+    assert revision.revision_at(sqlite_url) == "0037"
 
 
-@pytest.mark.thorough
-def test_a_downgrade_to_0_5_says_that_it_deletes_the_contests(own_database_url, tmp_path):
-    code, prompt = in_a_terminal(tmp_path, own_database_url, b"y\n", "--to", "0.5.0")
+@pytest.mark.parametrize("words", ["", "--to 0.1.0", "--to 0.2.0", "--to 0.5"])
+def test_a_missing_or_unsupported_version_is_refused_with_the_other_ways_back(sqlite_url, tmp_path, words):
+    done = run_codemojex("db", "downgrade", "--yes", *words.split(), home=tmp_path, DATABASE_URL=sqlite_url)
 
-    assert (code, revision.revision_at(own_database_url)) == (0, "0040")
-    assert ("weekly contests" in prompt, "friends" in prompt) == (True, False)
+    assert (done.returncode, revision.revision_at(sqlite_url)) == (2, revision.head())
+    assert [word for word in ("--to", "0.3.0", "--rollback", "backup") if word not in done.stderr] == []
+
+
+def test_without_a_terminal_a_downgrade_needs_the_yes_flag(sqlite_url, tmp_path):
+    def downgrade(*words):
+        command = ("db", "downgrade", "--to", "0.5.0", *words)
+        return run_codemojex(*command, home=tmp_path, stdin="y\n", DATABASE_URL=sqlite_url)
+
+    refused = downgrade()
+    assert (refused.returncode, revision.revision_at(sqlite_url)) == (1, revision.head())
+    assert ("weekly contests" in refused.stderr, "--yes" in refused.stderr) == (True, True)
+    assert list(tmp_path.rglob("*.backup")) == []
+
+    assert (downgrade("--yes").returncode, revision.revision_at(sqlite_url)) == (0, "0040")

@@ -47,9 +47,9 @@ async def test_downgrade_then_upgrade_restores_every_row(store, own_database_url
         await store.transact(lambda tx, reset=reset: tx.execute(reset))
     before = {table.name: await rows(store, table) for table in schema.metadata.sorted_tables}
 
-    await asyncio.to_thread(revision.downgrade, own_database_url)
+    await asyncio.to_thread(revision.downgrade, own_database_url, to="0024")
     assert await revision.current(store) == "0024"
-    assert "already" in await asyncio.to_thread(revision.downgrade, own_database_url)
+    assert "already" in await asyncio.to_thread(revision.downgrade, own_database_url, to="0024")
     await store.aclose()
     await asyncio.to_thread(revision.upgrade, own_database_url, TZ)
 
@@ -72,7 +72,7 @@ async def test_downgrade_turns_pending_pictures_into_text(store, own_database_ur
     _, sent, _ = await store.transact(lambda tx: outbox.write_many(tx, mint, now, drafts))
     await store.transact(lambda tx: outbox.mark_delivered(tx, [sent.id], 1, now))
 
-    await asyncio.to_thread(revision.downgrade, own_database_url)
+    await asyncio.to_thread(revision.downgrade, own_database_url, to="0024")
 
     query = text("SELECT kind, data FROM notices ORDER BY chat_id")
     notices = await store.read(lambda tx: tx.execute(query).all())
@@ -83,9 +83,7 @@ async def test_downgrade_turns_pending_pictures_into_text(store, own_database_ur
 async def test_upgrade_estimates_the_points_of_deleted_games(store, own_database_url):
     now = await store.transact(lambda tx: play_history(tx, 3, 30))
     await Retention(store, RetentionTimes(games=timedelta(days=10))).delete_expired(now)
-    with pytest.raises(SchemaError, match="--force"):
-        await asyncio.to_thread(revision.downgrade, own_database_url)
-    await asyncio.to_thread(revision.downgrade, own_database_url, force=True)
+    await asyncio.to_thread(revision.downgrade, own_database_url, to="0024")
 
     await store.aclose()
     await asyncio.to_thread(revision.upgrade, own_database_url, TZ)
@@ -105,12 +103,14 @@ async def test_downgrade_raises_schema_error_if_the_database_is_newer_than_the_c
     await store.transact(lambda tx: tx.execute(text("UPDATE alembic_version SET version_num = '9999'")))
 
     with pytest.raises(SchemaError, match="found 9999"):
-        await asyncio.to_thread(revision.downgrade, own_database_url)
+        await asyncio.to_thread(revision.downgrade, own_database_url, to="0024")
 
 
 def test_downgrade_command_refuses_a_database_in_use(own_database_url, tmp_path):
     def downgrade():
-        return run_codemojex("db", "downgrade", home=tmp_path, DATABASE_URL=own_database_url)
+        return run_codemojex(
+            "db", "downgrade", "--to", "0.3.0", "--yes", home=tmp_path, DATABASE_URL=own_database_url
+        )
 
     engine = create_engine(own_database_url, poolclass=NullPool)
     with engine.connect() as other:
@@ -123,7 +123,7 @@ def test_downgrade_command_refuses_a_database_in_use(own_database_url, tmp_path)
     # PostgreSQL lists a closed connection until its server process has exited.
     assert any(downgrade().returncode == 0 for _ in range(20))
     with engine.connect() as other:
-        assert read_revision(other) == "0024"
+        assert read_revision(other) == "0037"
 
 
 def test_an_interrupted_migration_leaves_no_partial_copy_under_the_documented_name(sqlite_url, monkeypatch):

@@ -212,17 +212,3 @@ def test_backup_refuses_a_newer_revision_rather_than_omit_its_tables(own_postgre
 
     with pytest.raises(SchemaAhead, match="0999"):
         backups.back_up(own_postgres_url, tmp_path / "backup")
-
-
-def test_downgrade_command_takes_a_version(sqlite_url, tmp_path):
-    def downgrade(*words):
-        return run_codemojex("db", "downgrade", "--json", *words, home=tmp_path, DATABASE_URL=sqlite_url)
-
-    assert downgrade("--to", "0.2").returncode == 2
-    assert (
-        json.loads(downgrade("--to", "0.2.0").stdout)["revision"]
-        == revision.revision_at(sqlite_url)
-        == "0030"
-    )
-    assert json.loads(downgrade().stdout)["revision"] == revision.revision_at(sqlite_url) == "0024"
-    assert downgrade("--to", "0.2.0").returncode == 1

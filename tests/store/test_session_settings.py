@@ -74,7 +74,7 @@ def test_backups_migrations_and_commands_work(url, own_postgres_url, tmp_path, s
     run("backup", str(tmp_path / "game.backup"))
     if url == own_postgres_url:  # a restore refuses to run beside a pooler's idle connections
         assert backups.restore(url, tmp_path / "game.backup", replace=True).maintenance
-    revision.downgrade(url, to="0024", force=True)
+    revision.downgrade(url, to="0024")
     revision.upgrade(url)
 
     players = contents(f"sqlite:///{tmp_path}/copy")["players"]

@@ -6,7 +6,6 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 
-from codemojex.cli.common import command_line
 from codemojex.cli.deploy.switch import Switch
 from codemojex.cli.downgrade import losses
 from codemojex.concurrency import runtime
@@ -51,7 +50,7 @@ def plan_database_change(
     """Return the change, or None if the schema stays as it is, even if the service does not start.
 
     Raises:
-        CommandError: the database is another bot's, or a rollback needs the service to be stopped.
+        CommandError: the database is another bot's, or the rollback is to a build that cannot use it.
         SchemaError: this build cannot make the change, or a release that cannot use its result is running.
     """
     if old_revision is None:
@@ -71,11 +70,11 @@ def plan_database_change(
         revision.require_old_releases_stopped(settings.store_url)
     elif new_revision < OLDEST_COMPATIBLE_REVISION:
         raise CommandError(
-            f"Version {target.version} cannot start on this database. Stop the service, run "
-            f"`{command_line('db', 'downgrade', '--to', target.version)}`, and then this command again."
+            f"Version {target.version} cannot start on this database. To return to it, stop the service and "
+            "restore a backup that it made; see docs/reference/operations.md."
         )
     else:
-        revision.check_downgrade(settings.store_url, to=new_revision, force=False)
+        revision.check_downgrade(settings.store_url, to=new_revision)
     backup_file = None if old_revision == new_revision else _backup_file(settings, target.version)
     # A failed upgrade may delete what its own migration adds, but no data that the database has now.
     if undo_revision and (old_revision > target.revision or losses(old_revision, undo_revision)):

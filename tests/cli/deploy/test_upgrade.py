@@ -349,11 +349,11 @@ def test_a_rollback_to_the_oldest_compatible_release_needs_no_separate_downgrade
     assert (service.runs(oldest), service.schema) == (True, oldest.revision)
 
 
-def test_a_rollback_to_a_build_that_cannot_use_the_schema_names_the_downgrade(deploy_old):
+def test_a_rollback_to_a_build_that_cannot_use_the_schema_names_a_backup(deploy_old):
     service = deploy_old(build=replace(OLD, version="0.2.0", revision="0030"))
     service.deploy("--yes")
 
-    assert "db downgrade --to 0.2.0" in service.deploy("--yes", "--rollback", code=1)
+    assert "restore a backup" in service.deploy("--yes", "--rollback", code=1)
     assert service.runs(NEW)
 
 

@@ -28,7 +28,7 @@ def test_json_output_names_the_database_and_settings_file(run, sqlite_url, tmp_p
         "backup a": {"file": str(tmp_path / "a"), "format": "sqlite", "players": 1},
         "restore --replace a": {"needs_upgrade": False, "damaged_files": None, "players": 1},
         "db copy sqlite:///b": {"target": f"sqlite:///{tmp_path}/b", "violations": {}},
-        "db downgrade": {"revision": "0024"},
+        "db downgrade --to 0.3.0 --yes": {"revision": "0037"},
     }
 
     for line, fields in expected.items():

@@ -105,7 +105,7 @@ async def test_app_data_survives_a_copy_and_its_games_survive_a_downgrade(
     await asyncio.to_thread(backups.copy_database, own_database_url, copy, lambda tx: {})
     assert contents(copy) == contents(own_database_url)
 
-    await asyncio.to_thread(revision.downgrade, own_database_url)
+    await asyncio.to_thread(revision.downgrade, own_database_url, to="0024")
     await asyncio.to_thread(revision.upgrade, own_database_url)
     assert await app.see(ADA, daily) == before
     # The downgrade marked Bo's request as answered. Otherwise its review would have been sent to Bo's chat.
