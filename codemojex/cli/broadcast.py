@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import os
+import re
 import shlex
 import sys
 from collections.abc import Mapping, Sequence
 from typing import Annotated
 
 import typer
+import webencodings
 
 from codemojex.cli import echo
 from codemojex.cli.arguments import Yes, require_utf8
@@ -17,12 +19,13 @@ from codemojex.cli.output import format_minute, show_result
 from codemojex.cli.transaction import read, transact
 from codemojex.config.errors import CommandError
 from codemojex.config.locales import LANGUAGES
-from codemojex.config.text_files import decode_text
 
 MAX_LENGTH = 4_000
 
 _STDIN = "-"
 _MAX_INPUT_BYTES = 16 * MAX_LENGTH
+# Control characters, and the character that replaces undecodable bytes.
+_NOT_TEXT = re.compile(r"[\x00-\x08\x0e-\x1f\x7f\ufffd]")
 
 # Words that an operator might type as if they were subcommands (as in `broadcast stop`) and so broadcast by accident.
 # Each key is the command that the operator probably meant.
@@ -84,9 +87,10 @@ def _resolve(text: str) -> str:
     data = sys.stdin.buffer.read(_MAX_INPUT_BYTES + 1)
     if len(data) > _MAX_INPUT_BYTES:
         raise CommandError(f"The message must be at most {MAX_LENGTH:,} characters with its footer.")
-    message = decode_text(data)
-    if message is None:
+    text = webencodings.decode(data, "utf-8", "replace")[0]
+    if _NOT_TEXT.search(text):
         raise CommandError("Standard input must be text without control characters; save the file as UTF-8.")
+    message = re.sub(r"\r+\n|\r", "\n", text).strip()
     if not message:
         raise CommandError("Standard input is empty, so nothing was sent.")
     return message

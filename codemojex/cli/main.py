@@ -39,7 +39,7 @@ from codemojex.cli.settings import settings as show_settings
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFileError
 from codemojex.config.errors import CommandError
-from codemojex.config.settings import VARIABLE_NAMES, BadSettings, read_settings
+from codemojex.config.settings import read_settings
 from codemojex.config.sources import current_file, find_sources, using_file
 from codemojex.swarm import command
 
@@ -257,9 +257,8 @@ def _use_settings_file(context: typer.Context, env_file: Path) -> None:
         )
     path = Path(os.path.expanduser(env_file))  # shells do not expand --env-file=~/file
     context.ensure_object(contextlib.ExitStack).enter_context(using_file(path))
-    will_create = context.invoked_subcommand == "init" and not path.exists()
-    if not will_create and (file := current_file()) and file.is_other_format(VARIABLE_NAMES):
-        raise BadSettings(f"{file.path} is not a settings file: it must consist of NAME=value lines.")
+    if context.invoked_subcommand != "init" or path.exists():  # `init` creates a missing file
+        current_file()  # report an unusable file, even if the command reads no settings
 
 
 def _run(*, upgrade: bool = False, set_up: bool = False, **roles: bool) -> None:

@@ -154,10 +154,7 @@ def _open_settings_file() -> EnvFile:
     path = settings_file() or Path(".env")
     if not path.parent.is_dir():
         raise BadSettings(f"Cannot write the settings file {path}: its folder does not exist.")
-    file = (path.exists() and current_file()) or EnvFile(path, _FILE_HEADER)
-    # Check every line, even overridden ones, because a stray quote could lose settings when the file is rewritten.
-    file.check(VARIABLE_NAMES)
-    return file
+    return (path.exists() and current_file()) or EnvFile(path, _FILE_HEADER)
 
 
 def _token_from_secret_file(file: EnvFile) -> str | None:

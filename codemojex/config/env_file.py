@@ -11,30 +11,24 @@ import io
 import os
 import re
 import tempfile
+import unicodedata
 from collections import ChainMap
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
+import webencodings
 from dotenv.parser import Binding, parse_stream
 from dotenv.variables import parse_variables
 
 from codemojex.config.comments import is_comment
-from codemojex.config.text_files import detect_encoding
 
 MAX_BYTES = 2**20
 _SIZE_LIMIT_TEXT = f"{MAX_BYTES // 2**20} MiB"
 
 _NEWLINE = re.compile(r"\r\n?|\n")
-# Byte order marks and zero-width spaces at the start of a line, and the end-of-file mark of Windows' `copy`.
-_INVISIBLE_CHARACTERS = re.compile(r"^[\ufeff\u200b]+|\x1a\Z", re.MULTILINE)
-_UNDECODED_BYTES = re.compile(r"[\udc80-\udcff]")
 _UNQUOTED_NUMBER_SIGN = re.compile(r"[^=]+=#")
-# An assignment in any common syntax: dotenv, cmd, PowerShell, Dockerfile, YAML, JSON or a pasted table.
-_ASSIGNMENT_PATTERN = re.compile(
-    r"""[\s{"'-]*(?i:(?:export|setx?|env|declare\ -x)\s+"?|\$env:)?(?P<name>\w+)["']?(?:\s*[=:]|\s+[^\s\#])""",
-    re.VERBOSE,
-)
+_SAVE_AS_UTF8 = "save the file as UTF-8"
 
 
 class EnvFileError(Exception):
@@ -47,7 +41,6 @@ class Entry:
 
     Attributes:
         value: the value, with ``${NAME}`` references expanded.
-        problem: why the line is invalid; None if it is valid.
         blank_reference: whether the value consists only of ``${NAME}`` references that expanded to nothing.
         is_comment: whether the value is empty because a comment directly follows the equals sign.
     """
@@ -55,32 +48,34 @@ class Entry:
     name: str
     line: int
     value: str = ""
-    problem: str | None = None
     blank_reference: bool = False
     is_comment: bool = False
 
 
 class EnvFile:
-    """The parsed contents of a settings file. ``entries`` has the last assignment of each upper-cased name."""
+    """The parsed contents of a settings file. ``entries`` has the last assignment of each upper-cased name.
+
+    Raises:
+        EnvFileError: a line is invalid. Every line is checked, because an invalid one may have been meant to set
+            any name, and a stray quote swallows the lines after it.
+    """
 
     def __init__(self, path: Path, text: str) -> None:
         self.path = path.absolute()
         self._newline = "\r\n" if "\r\n" in text else "\n"
-        self._bindings = list(
-            parse_stream(io.StringIO(_INVISIBLE_CHARACTERS.sub("", _NEWLINE.sub("\n", text))))
-        )
+        self._bindings = list(parse_stream(io.StringIO(_NEWLINE.sub("\n", text))))
         self.entries: dict[str, Entry] = {}
         for entry in {entry.name: entry for entry in self._assignments()}.values():
             # If a name is assigned in both lower and upper case, an empty `name=` does not override `NAME=value`.
-            if entry.value or entry.problem or entry.name.upper() not in self.entries:
+            if entry.value or entry.name.upper() not in self.entries:
                 self.entries[entry.name.upper()] = entry
 
     @classmethod
     def read(cls, path: Path) -> EnvFile:
-        """Read a file in UTF-8, UTF-16 or UTF-32.
+        """Read a file in UTF-8, or in UTF-16 with a byte order mark.
 
         Raises:
-            EnvFileError: the file is missing, unreadable, too large or not text.
+            EnvFileError: the file is missing, unreadable or too large, or has an invalid line.
         """
         path = path.absolute()
         try:
@@ -95,18 +90,6 @@ class EnvFile:
     def locate(self, name: str) -> str:
         """Return the file and line that set ``name``, for a message."""
         return f"{self.path}, line {self.entries[name].line}"
-
-    def check(self, names: Collection[str]) -> None:
-        """Raise `EnvFileError` if the line that sets any of ``names`` is ambiguous."""
-        for name, entry in self.entries.items():
-            if entry.problem and name in names:
-                raise EnvFileError(f"{self.locate(name)}: {name} {entry.problem}.")
-
-    def is_other_format(self, names: Collection[str]) -> bool:
-        """Return whether the file sets none of ``names`` and has lines that are not assignments."""
-        return self.entries.keys().isdisjoint(names) and any(
-            binding.error or (binding.key and binding.value is None) for binding in self._bindings
-        )
 
     def update(self, values: Mapping[str, str]) -> None:
         """Write ``values`` and keep all other lines. The file is replaced atomically, as UTF-8 with mode 0600.
@@ -136,79 +119,63 @@ class EnvFile:
         variables = ChainMap[str, str]({}, os.environ)
         size = 0
         for binding in self._bindings:
-            first_line_number, lines = _statement_lines(binding)
+            line, statement = _locate_statement(binding)
+            if problem := _problem(binding):
+                raise EnvFileError(f"{self.path}, line {line}: {problem}.")
+            # A name without an equals sign, as in a shell's `export NAME`, must not erase an earlier assignment.
+            if binding.key is None or binding.value is None:
+                continue
             value = ""
-            for atom in parse_variables(binding.value or ""):
+            for atom in parse_variables(binding.value):
                 part = atom.resolve(variables)
                 if (size := size + len(part)) > MAX_BYTES:
                     raise EnvFileError(
-                        f"{self.path}, line {first_line_number}: the values expand to more than {_SIZE_LIMIT_TEXT}."
+                        f"{self.path}, line {line}: the values expand to more than {_SIZE_LIMIT_TEXT}."
                     )
                 value += part
-            if binding.key:
-                variables[binding.key] = value
-            if (
-                binding.key
-                and _UNQUOTED_NUMBER_SIGN.match(lines[0])
-                and is_comment(binding.key.upper(), value)
-            ):
-                yield Entry(binding.key, first_line_number, is_comment=True)
-            elif binding.key and binding.key.isidentifier():
-                raw = binding.value or ""
-                yield Entry(
-                    binding.key,
-                    first_line_number,
-                    value,
-                    _value_problem(raw),
-                    blank_reference=bool(raw and not value),
-                )
-            elif match := _ASSIGNMENT_PATTERN.match(lines[0]):
-                yield Entry(
-                    match["name"],
-                    first_line_number,
-                    problem="must be written as NAME=value, with matching quotes",
-                )
-            for number, line in enumerate(lines[1:], first_line_number + 1):
-                if match := _ASSIGNMENT_PATTERN.match(line):
-                    yield Entry(
-                        match["name"], number, problem=f"is inside a quote opened on line {first_line_number}"
-                    )
+            variables[binding.key] = value
+            if _UNQUOTED_NUMBER_SIGN.match(statement) and is_comment(binding.key.upper(), value):
+                yield Entry(binding.key, line, is_comment=True)
+            else:
+                yield Entry(binding.key, line, value, blank_reference=bool(binding.value and not value))
 
 
-def _statement_lines(binding: Binding) -> tuple[int, list[str]]:
-    """Return a statement's first line number and its lines, without the blank lines that the parser includes."""
+def _locate_statement(binding: Binding) -> tuple[int, str]:
+    """Return a statement's first line number and its text, without the blank lines that the parser includes."""
     text = binding.original.string
     statement = text.lstrip()
-    return binding.original.line + text.count("\n") - statement.count("\n"), statement.split("\n")
+    return binding.original.line + text.count("\n") - statement.count("\n"), statement
 
 
-def _value_problem(value: str) -> str | None:
-    if _UNDECODED_BYTES.search(value):
-        return "has characters in an unknown encoding; save the file as UTF-8"
-    if "\n" in value.strip():
-        return "contains a line break; close the quote, and use single quotes around backslashes"
-    if "${{" in value:
-        return "contains a hosting provider's ${{...}} placeholder; replace it with the value"
+def _problem(binding: Binding) -> str | None:
+    """Return why a statement is invalid, with the remedy, or None if it is valid."""
+    if binding.error:
+        return f"the line must be NAME=value, with matching quotes, or a # comment; correct it, and {_SAVE_AS_UTF8}"
+    if binding.key and not (binding.key.isascii() and binding.key.isidentifier()):
+        return (
+            "the line must be NAME=value, with only A-Z, a-z, 0-9 and _ in the name. If it looks right, it has "
+            f"invisible characters or another encoding; retype it, and {_SAVE_AS_UTF8}"
+        )
+    value = (binding.value or "").strip()
+    if "\n" in value:
+        return "the value must be on one line; close its quote, and use single quotes around backslashes"
+    categories = set(map(unicodedata.category, value.replace("\t", "")))
+    if "Cs" in categories:  # the surrogates that `_decode` puts in the place of undecodable bytes
+        return f"the value has characters in an unknown encoding; {_SAVE_AS_UTF8}"
+    if categories & {"Cc", "Cf", "Zl", "Zp"}:
+        return "the value has invisible characters; retype it, and use single quotes around backslashes"
+    if "${{" in value:  # python-dotenv would expand this to "}"
+        return "the value has a hosting provider's ${{...}} placeholder; replace it with the real value"
     return None
 
 
 def _decode(path: Path, data: bytes) -> str:
-    """Decode a file. Bytes of a legacy code page are kept as surrogates: they are harmless in comments."""
-    encoding = detect_encoding(data)
-    if encoding == "utf-8":
-        text = data.decode(encoding, "surrogateescape")
-        error_offset = text.find("\0")  # a null byte means that PowerShell's >> appended UTF-16 text
-    else:
-        text = data.decode(encoding, "replace")
-        utf8_match = re.search(rb"[A-Z_]{6}=", data)  # detect UTF-8 text that another shell appended
-        error_offset = (
-            len(data[: utf8_match.start()].decode(encoding, "replace")) if utf8_match else text.find("\ufffd")
-        )
-    if error_offset >= 0:
-        line = len(_NEWLINE.findall(text, 0, error_offset)) + 1
-        raise EnvFileError(
-            f"{path}, line {line}: binary data or mixed encodings; settings must be UTF-8 text."
-        )
+    """Decode a file. Bytes of a legacy code page become surrogates, so that `update` preserves them in comments."""
+    try:
+        text: str = webencodings.decode(data, "utf-8", "surrogateescape")[0]
+    except UnicodeDecodeError as error:  # only invalid UTF-16 has bytes that cannot be escaped
+        line = len(_NEWLINE.split(error.object[: error.start].decode(error.encoding, "replace")))
+        raise EnvFileError(f"{path}, line {line}: the line is not valid UTF-16; {_SAVE_AS_UTF8}.") from None
     return text
 
 

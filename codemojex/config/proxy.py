@@ -58,15 +58,10 @@ class Proxy:
 
 
 def standard_variables(file: EnvFile | None) -> dict[str, str]:
-    """Return the values of the standard proxy variables by upper-case name. The environment overrides the file.
-
-    Raises:
-        EnvFileError: the settings file has an ambiguous line for a variable that the environment does not set.
-    """
+    """Return the values of the standard proxy variables by upper-case name. The environment overrides the file."""
     variables = {}
     if file:
         names = file.entries.keys() & (set(STANDARD_PROXY_VARIABLES) - {name.upper() for name in os.environ})
-        file.check(names)
         variables = {name: file.entries[name].value for name in names}
     variables |= {f"{scheme.upper()}_PROXY": url for scheme, url in urllib.request.getproxies().items()}
     variables = {name: value for name, value in variables.items() if not is_comment(name, value)}

@@ -7,9 +7,10 @@ import re
 from functools import cache
 from pathlib import Path
 
+import webencodings
+
 from codemojex.config.comments import is_comment
 from codemojex.config.env_file import EnvFileError
-from codemojex.config.text_files import decode_text
 
 SECRET_NAMES = (
     "TELEGRAM_TOKEN",
@@ -46,7 +47,7 @@ def read_secret(name: str, location: str) -> tuple[Path, str]:
                 f"{variable} must be the path of an existing file. To give the value itself, set {name} instead."
             ) from None
         raise EnvFileError(f"{variable}: cannot read {path}: {getattr(error, 'strerror', error)}.") from None
-    value = (decode_text(data) or "").strip("\u200b")
+    value = webencodings.decode(data, "utf-8", "replace")[0].strip()
     if problem := _problem(name, data, value):
         raise EnvFileError(f"{variable}: {path} {problem}.")
     return path, value
@@ -55,11 +56,11 @@ def read_secret(name: str, location: str) -> tuple[Path, str]:
 def _problem(name: str, data: bytes, value: str) -> str | None:
     if len(data) > _MAX_BYTES:
         return f"must be at most {_MAX_BYTES // 1024} KiB"
-    if decode_text(data) is None:
-        return "must be UTF-8 or UTF-16 text"
+    if "\N{REPLACEMENT CHARACTER}" in value or not "".join(value.split()).isprintable():
+        return "must be text without invisible characters; retype the value, and save the file as UTF-8"
     if not value.strip("\"' "):
         return "is empty"
-    if "\n" in value or re.match(rf"(export\s+)?{name}\s*=", value):
+    if len(value.splitlines()) > 1 or re.match(rf"(export\s+)?{name}\s*=", value):
         return f"must contain only the value, on one line and without {name}="
     if is_comment(name, value):
         return "must contain the value, not a # comment"

@@ -62,8 +62,7 @@ def find_sources(names: Collection[str], file: EnvFile | None) -> dict[str, Sour
     """Return the source of each setting. The environment overrides the file, even with an empty value.
 
     Raises:
-        EnvFileError: the file has an ambiguous line for a setting that the environment does not set, or a
-            secret's file cannot be used.
+        EnvFileError: a secret's file cannot be used.
     """
     environment = {name.upper(): value for name, value in os.environ.items()}
     sources = {name: _find_setting(name, environment, file) for name in names}
@@ -112,7 +111,6 @@ def _find_variable(name: str, environment: Mapping[str, str], file: EnvFile | No
             return Source("environment", is_comment=True)
         return Source("environment", environment[name])
     if file and (entry := file.entries.get(name)):
-        file.check([name])
         return Source("file", entry.value, entry.line, is_comment=entry.is_comment)
     return Source("default")
 

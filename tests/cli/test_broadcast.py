@@ -43,14 +43,14 @@ async def test_non_interactive_broadcast_needs_no_confirmation(cli, store):
     assert await run("--stop") == {"stopped": False, "skipped": 0}
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-32"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 async def test_dash_reads_the_text_however_it_was_saved(cli, store, encoding):
     async def texts(*words, stdin=b""):
         return json.loads((await cli("broadcast", "--dry-run", "--json", *words, stdin=stdin)).stdout)[
             "texts"
         ]
 
-    text = "Привет <b>\n\n🍎 Sunday"
+    text = "Привет <b>\n\n🍎 Sunday 👩\u200d💻"
     saved = f"{text}\n".replace("\n", "\r\n").encode(encoding)
 
     assert await texts("-", stdin=saved) == await texts(text)
@@ -65,6 +65,7 @@ async def test_dash_reads_the_text_however_it_was_saved(cli, store, encoding):
         ("- --yes", b"\xef\xbb\xbf\r\n", "empty"),
         ("- --yes", "Привет".encode("cp1251"), "UTF-8"),
         ("- --yes", "Привет".encode("utf-16-le"), "UTF-8"),
+        ("- --yes", "Hi".encode("utf-32"), "UTF-8"),
         ("- --yes", b"x" * 100_000, "at most"),
         ("- --ru - --yes", b"Hi", "only one"),
         ("notice.txt", b"", "- < notice.txt"),

@@ -28,10 +28,19 @@ def read(tmp_path, monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("newline", ["\n", "\r\n", "\r"])
-@pytest.mark.parametrize("bom", ["", "\ufeff"])
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be", "utf-32-le", "utf-32-be"])
-def test_every_unicode_encoding_gives_the_same_settings(read, encoding, bom, newline):
+@pytest.mark.parametrize(
+    ("encoding", "bom"),
+    [("utf-8", ""), ("utf-8", "\ufeff"), ("utf-16-le", "\ufeff"), ("utf-16-be", "\ufeff")],
+)
+def test_utf8_and_marked_utf16_give_the_same_settings(read, encoding, bom, newline):
     assert read((bom + CLEAN.replace("\n", newline)).encode(encoding)) == read(CLEAN)
+
+
+@pytest.mark.parametrize("start", ["", "# A comment\n", "\n"])
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be", "utf-32-le", "utf-32-be", "utf-32"])
+def test_other_encodings_are_refused(read, encoding, start):
+    with pytest.raises(BadSettings, match=r"\.env, line [12]: .*UTF-8"):
+        read((start + CLEAN).encode(encoding))
 
 
 @pytest.mark.parametrize(
@@ -43,11 +52,10 @@ def test_every_unicode_encoding_gives_the_same_settings(read, encoding, bom, new
         CLEAN.replace("=", " = ").replace("\n", " \t\n"),
         CLEAN.replace("=0.0.0.0", "="),
         CLEAN.replace("LOG_", "export LOG_"),
-        CLEAN.replace("LOG_", "\ufeffLOG_"),
+        f"{CLEAN}export DATABASE_URL\n",
         CLEAN.replace(URL, f'"{URL}" # pooled'),
         CLEAN.replace(URL, f'"{URL}\\n"'),
-        CLEAN.rstrip() + "\x1a",
-        f'=== Config Vars\nKEY="line one\nline two"\nPORT=3000\n{CLEAN}',
+        f"#\u200b A comment\nOTHER_PROGRAM=é\nPORT=3000\n{CLEAN}",
     ],
 )
 def test_common_spellings_give_the_same_settings(read, content):
@@ -72,13 +80,23 @@ def test_common_spellings_give_the_same_settings(read, content):
         "DATABASE_URL=${{Postgres.DATABASE_URL}}",
         f"DATABASE_URL={URL}é".encode("cp1252"),
         f"DATABASE_URL={URL}\r\n".encode("utf-16-le"),
+        f"\ufeffDATABASE_URL={URL}",
+        f"\u200bDATABASE_URL={URL}",
+        f"DATABASE_URL={URL}\u200b",
+        f"DATABASE_URL={URL}\x1a",
+        f"D\u0410TABASE_URL={URL}",
+        'BACKUP_DIR="/hush\\backups"',
+        'OTHER_PROGRAM="hush\nhush"',
+        "=== hush",
+        "123:hush",
+        f"{URL}?a=b",
         "WORKER_BATCH=hush",
         "CONSOLE_TOKEN=hush",
         "WEBHOOK_URL=https://me:hush/hook",
         "CODEMOJEX_HOME=~no-such-user/data",
     ],
 )
-def test_ambiguous_line_is_reported_without_revealing_its_value(read, line):
+def test_an_invalid_line_is_reported_without_revealing_its_value(read, line):
     with pytest.raises(BadSettings, match=r"\.env, line 3: ") as error:
         read(b"LOG_LEVEL=INFO\r\n\r\n" + (line.encode() if isinstance(line, str) else line))
     assert "hush" not in str(error.value)
@@ -86,19 +104,21 @@ def test_ambiguous_line_is_reported_without_revealing_its_value(read, line):
 
 @pytest.mark.parametrize("end", ['B="b"', 'B=b"'])
 def test_a_setting_swallowed_by_an_earlier_quote_is_reported(read, end):
-    with pytest.raises(BadSettings, match=r"line 2: DATABASE_URL.* line 1"):
+    with pytest.raises(BadSettings, match=r"line 1: .*(close its|matching) quote"):
         read(f'A="a\nDATABASE_URL={URL}\n{end}\n')
 
 
 @pytest.mark.parametrize("end", ["\n", "\r\n"])
 def test_utf8_appended_to_utf16_is_reported(read, end):
-    with pytest.raises(BadSettings, match=r"line 2: .*encoding"):
+    with pytest.raises(BadSettings, match=r"line 2: .*UTF-8"):
         read("LOG_LEVEL=INFO\r\n".encode("utf-16") + f"DATABASE_URL={URL}{end}".encode())
 
 
-def test_a_broken_line_is_harmless_if_it_is_overridden(read):
-    assert read('DATABASE_URL="x\n', DATABASE_URL=URL).database_url == URL
-    assert read(f'DATABASE_URL="x\nDATABASE_URL={URL}').database_url == URL
+def test_an_invalid_line_is_refused_even_if_it_is_overridden(read):
+    with pytest.raises(BadSettings, match="line 1: "):
+        read('DATABASE_URL="x\n', DATABASE_URL=URL)
+    with pytest.raises(BadSettings, match="line 1: "):
+        read(f'DATABASE_URL="x\nDATABASE_URL={URL}')
 
 
 @pytest.mark.parametrize(
@@ -133,7 +153,7 @@ def test_virtual_environment_named_dot_env_is_ignored(tmp_path, monkeypatch):
 
 
 def test_a_secret_pasted_on_its_own_line_is_not_listed_as_a_name(read):
-    read(f"123:hush\nhush\n{URL}?a=b\nTELEGRAM_TOKN=x\n")
+    read("hush\nTELEGRAM_TOKN=x\n")
     assert [each.name for each in unknown_names()] == ["TELEGRAM_TOKN"]
 
 

@@ -59,8 +59,8 @@ def test_every_secret_can_come_from_a_file_and_is_redacted():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-be", "utf-32"])
-@pytest.mark.parametrize("text", ["{}", "{}\n", "{} \r\n\r\n", '\n"{}"\r', "{}\r\n\x1a"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("text", ["{}", "{}\n", "{} \r\n\r\n", '\n"{}"\r'])
 def test_file_is_read_however_it_was_saved(token_file, encoding, text):
     token_file.write_bytes(text.format(TOKEN).encode(encoding))
 
@@ -75,6 +75,11 @@ def test_file_is_read_however_it_was_saved(token_file, encoding, text):
         (b"hush" * 20_000, "at most"),
         (b"7:hush\xff", "UTF-8"),
         (b"7:hush\0", "UTF-8"),
+        (b"7:hush\r\n\x1a", "UTF-8"),
+        ("\u200b7:hush".encode(), "invisible"),
+        ("7:hush".encode("utf-16-be"), "UTF-8"),
+        ("7:hush".encode("utf-32"), "UTF-8"),
+        ("7:hush".encode("utf-16") + b"\n", "UTF-8"),
         (b"7:hush\n8:hush", "one line"),
         (b"TELEGRAM_TOKEN=7:hush", "only the value"),
         (b"'7:hush", "quotes"),

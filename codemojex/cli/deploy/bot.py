@@ -17,7 +17,7 @@ from codemojex.cli.doctor.storage import LOST_DATA
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
-from codemojex.config.settings import SETTING_NAMES, Settings, read_settings
+from codemojex.config.settings import Settings, read_settings
 from codemojex.config.sources import current_file
 from codemojex.process.connections import open_database, with_own_folder
 from codemojex.store import heartbeats, schema
@@ -40,7 +40,6 @@ def open_settings_file() -> EnvFile:
         raise CommandError(
             f"There is no settings file in {Path.cwd()}. Change to the bot's folder, or run `codemojex init` first."
         )
-    file.check(SETTING_NAMES)
     owner, operator = account_name(file.path.stat().st_uid), account_name(os.geteuid())
     if owner != operator and (owner, operator) != (SYSTEM_ACCOUNT, "root"):
         raise CommandError(
