@@ -197,7 +197,7 @@ check-wheels: $(VENV)/tests ## Check that the pins are complete and have wheels 
 freeze-release: $(VENV)/tests ## Record the data and buttons of release REF=<commit> for the compatibility tests.
 	@$(BIN)/python -m tests.compat.freeze $(REF)
 
-previous-release: $(VENV)/tests ## Unpack the previous release under build/, and the two older ones that the tests of migrations run.
+previous-release: $(VENV)/tests ## Unpack the previous release under build/, for the tests that run it beside this one.
 	@$(BIN)/python -m tests.support.releases
 
 screenshots: $(VENV)/tests $(JS_TOOLS) ## Test the Mini App on two phones, light and dark, and save its screens in build/screenshots. Needs Chromium and Node.js.

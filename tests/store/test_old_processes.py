@@ -1,4 +1,4 @@
-"""A migration is refused while a release before 0.3.0 runs. tests/compat/rolling has the case of a real process."""
+"""A migration is refused while a release before 0.3.0 runs."""
 
 import asyncio
 from contextlib import aclosing
@@ -54,6 +54,19 @@ async def test_version_0_1_is_recognized_by_its_connection(own_database_url):
         assert await revision.current(store) == "0024"
 
     assert "went from 0024" in await asyncio.to_thread(revision.upgrade, own_database_url)
+
+
+def test_db_upgrade_names_the_process_to_stop_and_leaves_no_copy(tmp_path):
+    url = f"sqlite:///{tmp_path}/game.sqlite3"
+    revision.upgrade(url)
+    revision.downgrade(url, to="0030")
+    record(url, heartbeat("worker", pid=7))
+
+    done = run_codemojex("db", "upgrade", home=tmp_path, DATABASE_URL=url)
+
+    assert done.returncode == 1, done.stderr
+    assert "process 7 on host, version 0.2.0 (worker)" in done.stderr
+    assert (revision.revision_at(url), list(tmp_path.glob("*.0030"))) == ("0030", [])
 
 
 def test_up_refuses_to_migrate_its_own_database(tmp_path):

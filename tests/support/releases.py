@@ -17,7 +17,6 @@ from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
 import emq
-from codemojex.store import revision
 from tests.support.requirements import missing
 
 ROOT = Path(__file__).parents[2]
@@ -38,14 +37,6 @@ NEW = Release("new", emq.__version__, ROOT.resolve())
 _UNPACKED = NEW.root / "build" / "previous-release"  # each folder in it is named after its commit
 OLD = Release("old", PREVIOUS_VERSION, _UNPACKED / PREVIOUS_COMMIT)
 VERSION_0_9 = Release("0.9.0", "0.9.0", _UNPACKED / "1fb591dd")
-VERSION_0_2 = Release("0.2.0", "0.2.0", _UNPACKED / "71dd5f3e")
-"""It cannot use the current schema, so a migration must refuse to start while it runs."""
-
-VERSION_0_5 = Release("0.5.0", "0.5.0", _UNPACKED / "3a2e30e3")
-BEFORE_MIGRATION = OLD if revision.RELEASE_REVISIONS[OLD.version] < revision.head() else VERSION_0_5
-"""The latest release whose database needs a migration. The tests of `deploy` migrate it, and undo that."""
-
-EARLIER = (OLD, VERSION_0_9, BEFORE_MIGRATION, VERSION_0_2)
 
 
 def git(*words: str | Path, cwd: Path = ROOT) -> str:
@@ -112,7 +103,7 @@ def _missing_pins(release: Release) -> list[str]:
 
 
 if __name__ == "__main__":
-    for earlier in EARLIER:
+    for earlier in (OLD, VERSION_0_9):
         if has_history(earlier):
             prepare(earlier)
         elif reason := unavailable(earlier):

@@ -7,10 +7,10 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from tests.support.releases import BEFORE_MIGRATION
-
 ROOT = Path(__file__).parents[2]
 CACHE = ROOT / "build/systemd"
+FIRST_COMMIT, FIRST_VERSION = "3a2e30e3", "0.5.0"
+"""The release that the guest installs first: the latest whose database needs a migration, which `deploy` must undo."""
 
 _SERVER_PACKAGES = ("systemd", "systemd-sysv", "dbus", "libpam-systemd", "sudo", "ca-certificates")
 _MANUAL_PACKAGES = ("git", "make", "python3-venv", "caddy", "rsync")
@@ -38,9 +38,7 @@ class Image:
         """Fill the cache. DEBIAN_MIRROR selects another mirror than debootstrap's."""
         if not self.system.exists():
             self._download_system()
-        previous_pins = subprocess.check_output(
-            ["git", "show", f"{BEFORE_MIGRATION.root.name}:requirements.txt"], cwd=ROOT
-        )
+        previous_pins = subprocess.check_output(["git", "show", f"{FIRST_COMMIT}:requirements.txt"], cwd=ROOT)
         download = [sys.executable, "-m", "pip", "download", "--quiet", "--no-deps", "-d", self.wheels]
         download += ["--only-binary=:all:", f"--python-version={self.python_version}"]
         for pins in {previous_pins, (ROOT / "requirements.txt").read_bytes()}:

@@ -10,13 +10,12 @@ from pathlib import Path
 import emq
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store import revision
-from tests.support.releases import BEFORE_MIGRATION
 from tests.support.waiting import until
-from tests.systemd.image import ROOT, Image
+from tests.systemd.image import FIRST_COMMIT, FIRST_VERSION, ROOT, Image
 from tests.systemd.postgres import tls_server
 from tests.systemd.server import DOMAIN, Server
 
-_OLD_SCHEMA, _NEW_SCHEMA = revision.RELEASE_REVISIONS[BEFORE_MIGRATION.version], revision.head()
+_OLD_SCHEMA, _NEW_SCHEMA = revision.RELEASE_REVISIONS[FIRST_VERSION], revision.head()
 _DISK = Path("/run/disk")
 _WITH_DISK = f"--bind={_DISK}:/mnt/disk"
 _DROP_IN = "/etc/systemd/system/codemojex.service.d/override.conf"
@@ -65,7 +64,7 @@ class Scenario:
     async def deploy_the_previous_release(self) -> None:
         _DISK.mkdir()
         await self.server.prepare(_WITH_DISK)
-        self._old_build = await self.server.install(BEFORE_MIGRATION.root.name)
+        self._old_build = await self.server.install(FIRST_COMMIT)
         self.server.guest.write(_DROP_IN, "[Service]\nWatchdogSec=0\n")  # the next step pauses the bot
         await self.server.run(
             f"{self._old_build}/bin/pip install --quiet sentry-sdk\n"
@@ -272,9 +271,7 @@ class Scenario:
         """The command on PATH is still the new build."""
         run = self.server.run
         assert await run("codemojex --version") == f"{emq.__version__}\n"
-        assert f"bot: running; 1 instance, version {BEFORE_MIGRATION.version}" in await run(
-            "codemojex doctor"
-        )
+        assert f"bot: running; 1 instance, version {FIRST_VERSION}" in await run("codemojex doctor")
         stats = json.loads(await run("cd /; codemojex --env-file ~/mybot/.env stats --json 2>/dev/null"))
         assert stats["guesses"] == self._guess_count, stats
         for command, count in (("ban", 1), ("unban", 0)):

@@ -1,4 +1,7 @@
-"""What `deploy --rollback` relies on: an earlier release plays through a migration and its downgrade."""
+"""What `deploy --rollback` relies on: the previous release plays through a migration and its downgrade.
+
+If this release has no migration, neither step changes the database. `make test-systemd` always has a migration to undo.
+"""
 
 from __future__ import annotations
 
@@ -14,17 +17,17 @@ from codemojex.store import revision, schema
 from codemojex.store.urls import database_url
 from tests.compat.rolling.processes import Launcher
 from tests.support import releases
-from tests.support.releases import BEFORE_MIGRATION
+from tests.support.releases import OLD
 
 
-async def test_after_a_downgrade_under_its_bot_an_earlier_release_backs_up_and_restores(
+async def test_after_a_downgrade_under_its_bot_the_previous_release_backs_up_and_restores(
     empty_database_url, valkey_url, queue, tmp_path
 ):
     url, file = empty_database_url, str(tmp_path / "game.backup")
-    releases.require(BEFORE_MIGRATION)
+    releases.require(OLD)
     async with contextlib.AsyncExitStack() as stack:
         telegram = await stack.enter_async_context(LocalTelegram())
-        launcher = stack.enter_context(contextlib.closing(Launcher(BEFORE_MIGRATION, tmp_path)))
+        launcher = stack.enter_context(contextlib.closing(Launcher(OLD, tmp_path)))
         await launcher.verify()
         player = telegram.person("Bo")
         settings = {
