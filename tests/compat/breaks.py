@@ -1,0 +1,34 @@
+"""The intended breaks of programs that follow the previous release's manual. Each has an upgrade step."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+GAME, EMQ = "CHANGELOG.md", "docs/emq/changelog.md"
+
+
+@dataclass(frozen=True)
+class Edit:
+    """What a reader who follows an upgrade step changes in the examples of one page of the previous release."""
+
+    page: str
+    replacements: dict[str, str]
+    error: str
+    """A part of the error that the unchanged page gets, which names the remedy."""
+
+
+@dataclass(frozen=True)
+class Break:
+    """A name or behaviour that is gone.
+
+    Attributes:
+        step: text that identifies the upgrade step in the current release's section of ``changelog``.
+        edits: empty if no example of the previous release needs the step.
+    """
+
+    changelog: str
+    step: str
+    edits: tuple[Edit, ...] = ()
+
+
+BREAKS: list[Break] = []
