@@ -257,8 +257,6 @@ def _use_settings_file(context: typer.Context, env_file: Path) -> None:
         )
     path = Path(os.path.expanduser(env_file))  # shells do not expand --env-file=~/file
     context.ensure_object(contextlib.ExitStack).enter_context(using_file(path))
-    if context.invoked_subcommand != "init" or path.exists():  # `init` creates a missing file
-        current_file()  # report an unusable file, even if the command reads no settings
 
 
 def _run(*, upgrade: bool = False, set_up: bool = False, **roles: bool) -> None:
