@@ -113,6 +113,8 @@ class Operator:
             words[words.index("--env-file") + 1] = str(self._root / "old/bot/.env")
         if "deploy" in words:
             words += ["--root", str(self.home / "root")]  # this writes the files there, and starts nothing
+        if line.startswith("db downgrade"):
+            words.append("--yes")  # a reader answers the prompt, which needs a terminal
         environment = self.environment | (_WEBHOOK if line.startswith("webhook set") else {}) | variables
         if line.partition(" ")[0] in OWN_PROCESS:
             self._run_as_process(command, words, environment)
