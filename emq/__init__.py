@@ -30,12 +30,10 @@ Pass every duration as a `timedelta`. A plain number also works. It means millis
 ``_ms`` and in a backoff function, and otherwise seconds.
 """
 
-import sys
 from importlib import import_module
 from typing import TYPE_CHECKING
 
 from .backoff import Backoff, doubling, exponential, fixed, full_jitter
-from .compat.aliases import ALIASES, AliasImporter
 from .connection.connector import Connector, connect
 from .errors import (
     Cancelled,
@@ -45,7 +43,6 @@ from .errors import (
     EmqError,
     Gone,
     HandshakeRefused,
-    Kind,
     LeaseLost,
     Locked,
     MalformedArgument,
@@ -69,9 +66,8 @@ from .errors import (
 )
 from .ids import BrandedId, Minter, encode, group, group_number, is_valid, mint, mint_many, parse, set_node
 from .keys import Keyspace, slot
-from .nodes import NodeLease, lease_node
 from .queue.events import Event, Events
-from .queue.jobs import Jobs, Queue, send_until_landed
+from .queue.jobs import Queue, send_until_landed
 from .queue.lanes import Lanes
 from .results import (
     DONE,
@@ -92,7 +88,7 @@ from .results import (
     Verdict,
 )
 from .scripts import Script
-from .worker.handlers import HeldJob
+from .worker.job import HeldJob
 from .worker.leasing.lease import Lease
 from .worker.leasing.lease_keeper import LeaseKeeper
 from .worker.options import LeaseStats, WorkerOptions, WorkerStats
@@ -112,8 +108,6 @@ if TYPE_CHECKING:
     from .queue.views import Ages, DeadLetter, Failure, State, Throughput
 
 __version__ = "0.12.0"  # the Codemojex game reports this version too
-
-sys.meta_path.insert(0, AliasImporter(ALIASES))  # keeps earlier releases' imports working
 
 __all__ = [  # noqa: RUF022 (the core API comes first)
     # The core API, as in the docstring
@@ -158,9 +152,7 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "Failure",
     "Flow",
     "HandshakeRefused",
-    "Jobs",
     "Keyspace",
-    "Kind",
     "Lanes",
     "Lease",
     "LeaseKeeper",
@@ -178,7 +170,6 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "NoNode",
     "NoServer",
     "NodeLapsed",
-    "NodeLease",
     "NotActive",
     "Orphan",
     "Outcome",
@@ -212,7 +203,6 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "full_jitter",
     "group_number",
     "is_valid",
-    "lease_node",
     "metrics",
     "mint",
     "mint_many",

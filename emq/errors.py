@@ -13,8 +13,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from .compat.calls import argument_aliases
-
 if TYPE_CHECKING:
     from .results import Refused, Settlement, Verdict
 
@@ -100,7 +98,6 @@ class Uncertain(EmqError):
         reason: the error message without the advice on what to do next.
     """
 
-    @argument_aliases(message="cause")
     def __init__(
         self, cause: str, *, verdicts: Sequence[Any] = (), replies: Sequence[Any] = (), reason: str = ""
     ) -> None:
@@ -208,12 +205,12 @@ class LeaseLost(EmqError):
 class NodeLapsed(EmqError):
     """An id cannot be minted, because the lease on the minter's node id has expired.
 
-    This is raised only for a node id that was set with ``until``, or leased for a minter other than the process's own.
+    This is raised only for a node id that was set with ``until``.
     """
 
 
 class NoNode(EmqError):
-    """`emq.lease_node` found that all node ids are in use."""
+    """All node ids are leased by other processes. `emq.connect` logs this error, and uses a random node id."""
 
 
 class NoNative(EmqError):
@@ -222,11 +219,6 @@ class NoNative(EmqError):
 
 class NoServer(EmqError):
     """No server program could be found or started for the embedded queue."""
-
-
-# Backward-compatible aliases for the names that these classes had early in version 0.1.0.
-Kind = WrongKind
-Portable = Picklable
 
 
 class OutboxError(EmqError):

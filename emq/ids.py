@@ -28,7 +28,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from .compat.calls import argument_aliases
 from .errors import EmqError, MalformedArgument, MalformedId, NodeLapsed
 from .support.clock import now as monotonic
 from .support.digits import read_number, short_repr
@@ -196,7 +195,6 @@ _GROUP_NUMBER_LIMIT = 2**62
 _match_integer = re.compile(r"0|-?[1-9][0-9]{0,18}").fullmatch
 
 
-@argument_aliases(number="of")
 def group(namespace: str, of: int | str) -> str:
     """Return the group id for a number or a string. The same input always produces the same id.
 

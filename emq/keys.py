@@ -15,7 +15,6 @@ import re
 from .errors import MalformedQueue
 from .ids import gate, gate_group
 from .limits import QUEUE_CHARS
-from .scripts import Script as Script  # an import path of earlier releases
 
 SHARED_BASE = "{emq}:"
 """The prefix of the keys that belong to no queue. All of them are in one slot."""

@@ -17,7 +17,6 @@ import threading
 from collections.abc import Awaitable, Callable, Sequence
 from typing import TypeAlias
 
-from .compat.nodes import NodeLease, lease_node
 from .connection.resp import Reply, Word
 from .errors import EmqError, NoNode, ServerRefused, reason_of
 from .ids import NODES, process_minter, unix_ms
@@ -25,8 +24,6 @@ from .keys import NODE_KEYS
 from .results import Refused
 from .scripts import Script, script
 from .support.background import cancel_and_wait, start_task
-
-__all__ = ["NoNode", "NodeKeeper", "NodeLease", "lease_node"]
 
 TTL_MS = 600_000
 """How long a lease lasts without renewal, and so how long a killed process's node id stays taken."""
@@ -162,7 +159,7 @@ class NodeKeeper:
             if number is not None:
                 self._minter.lease(number, leased_at + TTL_MS)
                 return
-        raise EmqError(f"all {len(NODES):,} node ids are leased by other processes")
+        raise NoNode(f"all {len(NODES):,} node ids are leased by other processes")
 
     async def _lease(self, numbers: Sequence[int], ttl_ms: int) -> int | None:
         """Lease the first of ``numbers`` that is free or already ours, for ``ttl_ms``, and return it."""

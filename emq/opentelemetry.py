@@ -20,7 +20,7 @@ from .queue.dead_letter_log import task_name
 from .queue.validation import encode_payload
 from .results import Again, Dead, Later
 from .support.trace_context import ENVELOPE_PREFIX, read_carrier, without_envelope
-from .worker.handlers import HeldJob
+from .worker.job import HeldJob
 
 
 def enveloped(payload: str | bytes) -> bytes:

@@ -1,9 +1,9 @@
 --[[
 recount: correct the in-flight counts of lanes from the jobs themselves, or return lost lanes to the ring.
 
-Without groups, the script corrects the counts. It then also frees the expired places in `stopping`, because the workers
-of emq 0.2.0 never do. With groups, it checks that each is in the ring if it should be. Each may cost a search, so the
-script stops early if that becomes costly, and the caller sends the remaining groups again.
+Without groups, the script corrects the counts. It then also frees the expired places in `stopping`, which the new counts
+leave out. With groups, it checks that each is in the ring if it should be. Each may cost a search, so the script stops
+early if that becomes costly, and the caller sends the remaining groups again.
 
 KEYS   1 active     zset    jobs in flight
        2 ring       list    groups that can be served

@@ -103,7 +103,7 @@ if job[8] then
 end
 if exhausted then
   redis.call('HSET', row, 'state', 'dead', 'dead_at', digits(now))
-  redis.pcall('HDEL', row, 'excused') -- emq 0.2.0 does not clear this field when it requeues a job
+  redis.pcall('HDEL', row, 'excused') -- EchoMQ does not clear this field when it requeues a job
   redis.call('ZADD', dead, 0, id)
 else
   block_lane(base, group, id)

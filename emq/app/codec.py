@@ -8,7 +8,6 @@ import re
 import reprlib
 from collections.abc import Callable
 from dataclasses import is_dataclass
-from functools import cached_property, partial
 from json.encoder import encode_basestring
 from types import NoneType, UnionType
 from typing import Any, Union, cast, get_args, get_origin
@@ -57,7 +56,7 @@ class Codec:
         self._on_change = on_change or (lambda *_: None)
         self._strict = strict or on_change is None
         self._dump: Callable[[object], object] | None = None
-        self._has_dataclass = self._has_aliases = False
+        self._has_dataclass = False
         try:
             self.reader: Reader = (
                 reader(annotation, self._constructor_of, lazy=True)
@@ -92,32 +91,7 @@ class Codec:
             return cast("Callable[..., object]", kind)
         from .pydantic_types import constructor_of
 
-        return constructor_of(kind, partial(setattr, self, "_has_aliases", True))
-
-    @cached_property
-    def _previous_reader(self) -> Reader:
-        """The reader of emq 0.9.0, which passes the names of aliased fields to the class's own constructor."""
-        return reader(self._annotation, lazy=True)
-
-    def _require_previous_release_can_read(self, value: object, text: str) -> None:
-        """Refuse a value with aliases that emq 0.9.0 refused, because a worker of that release may get the job."""
-        cure = "give each dataclass that has aliases the config validate_by_name=True"
-        try:
-            decoded_value = self._previous_reader(json.loads(text))
-        except ValueError as error:
-            raise ValueError(f"{error}; {cure}") from error
-        if self._strict and not equal(value, decoded_value):
-            raise ValueError(f"it could arrive as {_short_repr(decoded_value)}; {cure}")
-
-    def _warn_of_invalid_value(self, value: object, text: str) -> None:
-        """Warn that a value with aliases fails validation, or raise if earlier releases refused to send it."""
-        self._previous_reader(json.loads(text))
-        check_conversion(value, json.loads(text), self._previous_reader, [])
-        self._on_change(
-            self._subject,
-            "a dataclass with aliases fails validation when it is built again, so the worker will refuse the job. "
-            f"Pass valid values and make the validators safe to repeat{OR_STRICT}",
-        )
+        return constructor_of(kind)
 
     def encode(self, value: object) -> str:
         """Return ``value`` as JSON text, after checking that it can be decoded.
@@ -144,16 +118,7 @@ class Codec:
         try:
             text = dumps(value if self._dump is None else self._dump(value))
             text.encode()  # raises an error if the text contains a lone surrogate
-            try:
-                decoded_value = self.reader(json.loads(text))
-            except Exception as error:  # a validator may raise anything
-                reraise_if_interrupt(error)
-                if self._strict or not self._has_aliases:
-                    raise
-                self._warn_of_invalid_value(value, text)
-                return text
-            if self._has_aliases:
-                self._require_previous_release_can_read(value, text)
+            decoded_value = self.reader(json.loads(text))
             lookalikes: list[str] = []
             try:
                 if equal(value, decoded_value, lookalikes):

@@ -51,29 +51,23 @@ class PydanticType:
             raise ValueError(f"{field}: {first_error['msg']}" if field else first_error["msg"]) from None
 
 
-def constructor_of(kind: Any, on_aliases: Callable[[], None]) -> Callable[..., object]:
-    """Return a function that builds a pydantic dataclass from its fields, passed by name.
-
-    Args:
-        on_aliases: called whenever that function builds a class with aliases.
-    """
-    constructor = _ConstructorByName(kind, on_aliases)
+def constructor_of(kind: Any) -> Callable[..., object]:
+    """Return a function that builds a pydantic dataclass from its fields, passed by name."""
+    constructor = _ConstructorByName(kind)
     return kind if kind.__pydantic_complete__ and not constructor.aliases else constructor
 
 
 class _ConstructorByName:
     """Replaces the constructor of a pydantic dataclass, which ignores the name of a field that has an alias."""
 
-    def __init__(self, kind: Any, on_aliases: Callable[[], None]) -> None:
+    def __init__(self, kind: Any) -> None:
         self._kind = kind
-        self._on_aliases = on_aliases
 
     def __call__(self, /, **values: object) -> object:
         kind = self._kind
         validate = kind.__pydantic_validator__.validate_python  # this also completes a deferred class
         if not self.aliases:
             return kind(**values)
-        self._on_aliases()
         try:
             # Aliases stay on, because a validator may rename the fields to them, unless one is another field's name.
             by_alias = not any(

@@ -291,8 +291,8 @@ def _choice_reader(annotation: Any) -> Reader:
                     return flags
         raise ValueError(f"must be one of {', '.join(map(repr, values)):.200}, not {json_value!r:.60}")
 
-    # Earlier releases compared a union's members by the types of their values. Those types still decide whether a
-    # union is ambiguous, because such a union goes to pydantic, whose format differs.
+    # The types of the values decide whether a union is ambiguous. Stored payloads depend on that, because an ambiguous
+    # union goes to pydantic, whose format differs.
     value_types = set(map(type, values))
     return Reader(value_types | other_types, read, yielded_types=other_types - value_types)
 

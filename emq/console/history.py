@@ -7,7 +7,6 @@ import itertools
 import time
 from collections import deque
 from collections.abc import Callable, Sequence
-from operator import attrgetter
 
 from ..connection.connector import Connector
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
@@ -112,10 +111,6 @@ class History:
             return None
         self.errors_by_queue.pop(name, None)
         return snapshot
-
-    # Backward-compatible aliases, kept because applications can access this object as `Site.known`.
-    look, look_at_all = sample, sample_all
-    looks, trouble = property(attrgetter("samples")), property(attrgetter("error"))
 
     async def _discover(self, conn: Connector) -> None:
         started_at = time.monotonic()

@@ -115,8 +115,8 @@ class Call:
     Attributes:
         backend: the alias in the ``TASKS`` setting.
         run_after: ``Task.run_after`` in ISO format.
-        secret: the last part of the result id. It ends with the priority, unless that is 0. A field of its own would
-            make the call unreadable to emq 0.3.0.
+        secret: the last part of the result id. It ends with the priority, unless that is 0. Stored calls and
+            result ids have the priority only there.
     """
 
     backend: str

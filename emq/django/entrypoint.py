@@ -1,7 +1,6 @@
 """The handlers that ``manage.py emq_worker`` passes to `emq work`: ``handler``, and ``serial_handler`` for SQLite.
 
-The name is followed by a colon and the backend's alias, in hexadecimal because an alias may contain a dot. A supervisor
-of emq 0.4.0 passes no alias, and keeps the schedules itself.
+The name is followed by a colon and the backend's alias, in hexadecimal because an alias may contain a dot.
 """
 
 import asyncio
@@ -21,8 +20,8 @@ from .signalling import warn_of_unsent_signals
 
 def __getattr__(name: str) -> EachHandler:
     """Build a handler when a worker process asks for it, so that importing this module needs no settings."""
-    kind, has_alias, alias = name.partition(":")
-    if kind not in ("handler", "serial_handler"):
+    kind, _, alias = name.partition(":")
+    if kind not in ("handler", "serial_handler") or not alias:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     if not apps.ready:  # a supervised process that has not run manage.py
         django.setup()
@@ -31,8 +30,6 @@ def __getattr__(name: str) -> EachHandler:
         logger = logging.getLogger("django")
         logger.handlers = [handler for handler in logger.handlers if handler.name != "console"]
     turn = asyncio.Lock() if kind == "serial_handler" else None
-    if not has_alias:
-        return project_handler(turn=turn)
     alias = bytes.fromhex(alias).decode()
     return project_handler(
         [task_backends[alias]],

@@ -48,5 +48,5 @@ def schedules_of(queue: Queue, alias: str) -> Declarations:
         call = Call.of(task, alias, [], {})
         schedule = options_of(task).schedule(call.payload(path))
         schedules.append(replace(schedule, name=prefix + path, lane=call.lane, tz=settings.TIME_ZONE))
-    # The workers of emq 0.4.0 do not list their declarations.
+    # A schedule that emq 0.4.0 stored is in no list of declarations, so it is recognized by its prefix.
     return Declarations(queue, schedules, adopts=prefix, log=_Log(logging.getLogger("emq.repeats")))

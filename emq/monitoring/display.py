@@ -155,8 +155,5 @@ def worker_state(worker: WorkerRow) -> str:
 
 
 SILENT_WORKER_ADVICE = "If a worker is running, read its log: its account may be unable to write heartbeats."
-NO_WORKERS = (
-    f"No worker is reporting. {SILENT_WORKER_ADVICE} "
-    "Workers before emq 0.6.0, and EchoMQ's, do not appear here."
-)
+NO_WORKERS = f"No worker is reporting. {SILENT_WORKER_ADVICE} EchoMQ's workers do not appear here."
 NO_RUNS = "No runs were recorded in the last day."

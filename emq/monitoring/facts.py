@@ -129,7 +129,7 @@ class Facts:
             worker has the outbox, because a relay that is busy with a backlog does not say that it has looked.
         has_moved: whether jobs left the queue between two readings, although no worker reports.
         samples: the backlog in each minute since it began, by the minute's age; 0 is the current minute.
-        sampled_ms: when each of those samples was taken. Workers of 0.7.0 do not record that.
+        sampled_ms: when each of those samples was taken. The default is the start of its minute.
         shares: the estimated share of the due jobs that each task has, if the backlog began before this minute.
         unserved: the lane with due jobs that has gone unserved for longest, if that is too long.
         recent: each task's jobs in each minute of the window, newest first.

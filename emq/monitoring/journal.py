@@ -1,6 +1,6 @@
 """A queue's journal: what its workers report about themselves and their runs, and how that is stored and read.
 
-A missing record means "unknown", because EchoMQ's workers and those before 0.6.0 write none. A record that cannot be
+A missing record means "unknown", because EchoMQ's workers write none. A record that cannot be
 read counts as missing. Times are Unix milliseconds by the server's clock.
 """
 
@@ -62,7 +62,7 @@ class Run:
 
 @dataclass(frozen=True, slots=True)
 class RunningJob:
-    """A job that was running at its worker's latest heartbeat. Workers before 0.7.0 omit the last three fields."""
+    """A job that was running at its worker's latest heartbeat."""
 
     id: str
     queue: str
@@ -93,8 +93,7 @@ class WorkerRow:
         stuck, outbox_problem: what is wrong with the worker, and with its outbox relay.
         stopping: it claims no more jobs.
         serial: it runs one job at a time across all its queues.
-        reports_health: false for 0.6.0, which reports no timeouts, progress, recent jobs or backlog.
-        failing: workers before 0.11.0 report none.
+        failing: the steps that it keeps trying in vain.
     """
 
     id: str
@@ -114,7 +113,6 @@ class WorkerRow:
     outbox_problem: str | None
     stopping: bool = False
     serial: bool = False
-    reports_health: bool = True
     failing: tuple[FailingStep, ...] = ()
 
 
@@ -247,7 +245,6 @@ def _worker_row(queue: str, state: Mapping[str, Any], seen_ms: int, now_ms: int)
         outbox_problem=state.get("outbox"),
         stopping=bool(state.get("stopping")),
         serial=bool(state.get("serial")),
-        reports_health="details" in state,
         failing=tuple(
             FailingStep(str(step), seen_ms - age_ms, str(error))
             for step, age_ms, error in state.get("failing", ())

@@ -5,10 +5,8 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Literal, TypeAlias, overload
+from typing import Literal, TypeAlias
 
-from ..compat.connectors import accepts_connector
-from ..connection.connector import Connector
 from ..queue.jobs import Queue
 from ..queue.views import Ages
 from ..results import Counts
@@ -55,11 +53,6 @@ class Metric:
     samples: Mapping[tuple[str, ...], float]
 
 
-@overload
-async def of_queue(queue: Queue) -> list[Metric]: ...
-@overload
-async def of_queue(conn: Connector, queue: str) -> list[Metric]: ...
-@accepts_connector
 async def of_queue(queue: Queue) -> list[Metric]:
     """Return a queue's metrics. This takes a few round trips, however many jobs the queue has processed.
 

@@ -206,10 +206,10 @@ def _neglected_upkeep(facts: Facts) -> Iterator[Finding]:
 
 
 def _hung_runs(facts: Facts) -> Iterator[Finding]:
-    """Yield a finding for each task that hangs. An older worker's run may have a timeout or progress."""
+    """Yield a finding for each task that hangs."""
     blocked = {schedule.blocker: name for name, schedule in facts.schedules.items()}
     by_task: defaultdict[str, list[RunningJob]] = defaultdict(list)
-    for job in (job for worker in facts.alive if worker.reports_health for job in worker.running):
+    for job in (job for worker in facts.alive for job in worker.running):
         last_run = facts.schedules[blocked[job.id]].last_run if job.id in blocked else None
         usual_ms = max(facts.usual_ms.get(job.task, 0), last_run.duration_ms if last_run else 0)
         quiet_ms = facts.now_ms - (job.progress_ms or job.started_ms)
@@ -481,8 +481,6 @@ def _unfinished_runs(facts: Facts) -> Iterator[Finding]:
     """
     counts = facts.snapshot.counts
     if not (counts.scheduled or counts.waiting or counts.active):
-        return
-    if not all(worker.reports_health for worker in facts.alive):
         return
     since_ms = facts.now_ms - (t.WINDOW_MINUTES - 1) * MINUTE_MS
     failed = {task.name: task for task in facts.tasks if (task.last_failure_ms or 0) > since_ms}

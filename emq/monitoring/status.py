@@ -101,9 +101,6 @@ class Status:
             return "No problems found in the queues that could be checked."
         if not alive:
             return f"No problems found, and {waiting}. However, no worker is sending heartbeats."
-        if older_count := sum(not worker.reports_health for worker in alive):
-            older = format_count(older_count, "worker")
-            return f"No problems found, and {waiting}. {older} before 0.7.0 cannot report whether work moves."
         finished = sum(each.recent_finished for each in self.facts)
         # Workers count a job when its handler returns. While a step fails, the server may not have recorded that.
         is_failing = any(worker.failing for worker in alive)

@@ -28,7 +28,7 @@ BATCH_ROWS = 1_000
 
 RESEND_AFTER_MS = 30_000
 """The time from sending a row until a relay first checks it. If the row has no receipt, the relay then sends it a
-second time. A relay of emq 0.5.0 does not know about receipts, so it resends every row at that point.
+second time.
 """
 
 RESEND_UNTIL_MS = 240_000

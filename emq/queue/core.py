@@ -60,11 +60,6 @@ class QueueCore:
         """How long the id of a completed job stays reserved, in milliseconds."""
         return self._remember_ms
 
-    @property
-    def queue(self) -> str:
-        """Alias of :attr:`name`."""
-        return self.name
-
     async def _flush(
         self,
         name: str,

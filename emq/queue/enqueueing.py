@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from datetime import datetime
-from typing import Any, overload
+from typing import overload
 
 from ..connection.resp import pack_text
 from ..durations import Milliseconds, as_ms
 from ..errors import EmptyPipeline, MalformedPayload, Uncertain
-from ..ids import is_valid, mint
+from ..ids import is_valid
 from ..results import Admission, KeyVerdict, Verdict
 from ..scripts import script
 from .base import QueueBase
@@ -17,7 +17,6 @@ from .batches import read_verdict
 from .validation import (
     encode_payload,
     encode_payloads,
-    incomplete_item_error,
     item_shape_error,
     raise_if_refused,
     refuse_invalid_ids,
@@ -34,30 +33,18 @@ class Enqueueing(QueueBase):
     @overload
     async def enqueue(
         self,
+        id: str,
         payload: str | bytes,
-        /,
         *,
         key: str,
         ttl_ms: Milliseconds | None = None,
         debounce_ms: Milliseconds | None = None,
     ) -> KeyVerdict: ...
 
-    @overload
     async def enqueue(
         self,
         id: str,
         payload: str | bytes,
-        /,
-        *,
-        key: str,
-        ttl_ms: Milliseconds | None = None,
-        debounce_ms: Milliseconds | None = None,
-    ) -> KeyVerdict: ...
-
-    async def enqueue(
-        self,
-        id: Any,
-        payload: Any = None,
         *,
         key: str | None = None,
         ttl_ms: Milliseconds | None = None,
@@ -67,9 +54,7 @@ class Enqueueing(QueueBase):
 
         This is idempotent: enqueueing an existing id changes nothing and is reported as a duplicate.
 
-        If you pass a ``key``, only one job can hold that key at a time, and the result includes that job's id. You may
-        then omit the id: ``await queue.enqueue("…", key="invoice:42")``. However, the key is free again once its job
-        has completed, so retrying such a call can run the job a second time. Pass an id to prevent that.
+        If you pass a ``key``, only one job can hold that key at a time, and the result includes that job's id.
 
         Args:
             key: a deduplication key. The key is released when its job is completed, dead-lettered, cancelled or
@@ -89,13 +74,8 @@ class Enqueueing(QueueBase):
         Source: lua/enqueue.lua
         Source: lua/key_enqueue.lua, with a key
         """
-        is_keyed = not (key is None and ttl_ms is None and debounce_ms is None)
-        if payload is None and (isinstance(id, tuple) or not (is_keyed or is_valid(id, "JOB"))):
-            raise incomplete_item_error(id)
-        if not is_keyed:
+        if key is None and ttl_ms is None and debounce_ms is None:
             return raise_if_refused(id, await self._enqueue_one(id, payload))
-        if payload is None:
-            id, payload = mint("JOB"), id
         verdicts = refuse_invalid_ids([id])
         (answer,) = await self._enqueue_keyed([id], [payload], verdicts, [key], ttl_ms, debounce_ms)
         raise_if_refused(id, answer.verdict)

@@ -197,10 +197,6 @@ class Queue(Enqueueing):
         return await self.admin.counts()
 
 
-Jobs = Queue
-"""An alias of `Queue`: ``emq.Jobs(conn, "mail")`` is equivalent to ``conn.queue("mail")``."""
-
-
 Item = TypeVar("Item")
 ItemContra = TypeVar("ItemContra", contravariant=True)
 

@@ -135,18 +135,6 @@ def item_shape_error(item: object, shape: str) -> MalformedArgument:
     return MalformedArgument(f"an item to enqueue must be {shape}, not {item!r:.80}; nothing was sent")
 
 
-def incomplete_item_error(argument: object) -> MalformedArgument:
-    """Return the error for a call that passed only the id or the payload, or both in one tuple."""
-    if isinstance(argument, tuple):
-        return MalformedArgument(
-            f"{argument!r:.60} holds both the id and the payload: write enqueue(*task.job(...)), with a star"
-        )
-    return MalformedArgument(
-        f"a job must have an id and a payload, but only {argument!r:.40} was given: "
-        "write enqueue(emq.mint('JOB'), payload), or pass key=... to omit the id"
-    )
-
-
 def refuse_invalid_ids(ids: Sequence[str]) -> list[Verdict | None]:
     """Return a refusal for each id that is not a JOB id, and ``None`` for the others."""
     if surely_valid(ids, "JOB"):

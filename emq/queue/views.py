@@ -203,7 +203,7 @@ def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
         group=group or None,
         reason=_text(row.get("last_error", b"")),
         claims=read_number(row.get("attempts")) or 0,
-        # EchoMQ, and earlier versions of emq, count expired leases in `stalled`.
+        # EchoMQ counts expired leases in `stalled`.
         stalled=(read_number(row.get("lapses")) or 0) + (read_number(row.get("stalled")) or 0),
         minted_ms=parse(id).unix_ms if is_valid(id) else 0,
         # Only emq writes `dead_at`. If another client dead-lettered the job, any stored value is from an earlier

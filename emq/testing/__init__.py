@@ -39,16 +39,16 @@ from ..ids import mint
 from ..queue.jobs import Queue
 from ..queue.validation import encode_payload
 from ..results import Again, Children, Dead, Later, Result, described
-from ..support.clock import unfrozen
+from ..support.clock import now, unfrozen
 from ..worker.handlers import BatchHandler, EachHandler
 from ..worker.job import HeldJob, JobRecords
-from ..worker.leasing.lease import Lease, now
+from ..worker.leasing.lease import Lease
 from ..worker.options import MAX_ATTEMPTS, WorkerOptions, WorkerStats
 from ..worker.worker import Worker
 from ..worker.workload import Workload
 from ._engines import shares_one_connection
 from ._parts import LoneWorker
-from ._turns import Stats, Turn, take_turns  # noqa: F401 - an earlier release had Stats here
+from ._turns import Turn, take_turns
 
 LEASE_S = 3_600.0
 

@@ -31,8 +31,7 @@ from ..support.background import is_async
 from ..support.escaping import sanitize_record
 from ..support.signatures import accepts
 from .integrations.flask_contexts import in_own_context
-from .job import HeldJob as HeldJob  # also a public import path
-from .job import JobRecords as JobRecords
+from .job import HeldJob
 from .settling.fates import Fate, fate_of
 
 log: logging.Logger = logging.getLogger("emq.worker")

@@ -18,8 +18,9 @@ from ..queue.leases import checkpoint_call, require_checkpoint
 from ..results import Children, brief
 from ..scripts import script
 from ..support.batcher import Batcher
+from ..support.clock import now
 from ..support.trace_context import without_envelope
-from .leasing.lease import Lease, now
+from .leasing.lease import Lease
 from .running.notes import NoteWriter
 
 R = TypeVar("R", covariant=True)
@@ -115,16 +116,6 @@ async def mark_cancelled(queue: Queue, leases: Sequence[Lease]) -> None:
             lease.cancelled = state == "cancelled"
 
 
-class _NoRecords(JobRecords):
-    """A placeholder for a `HeldJob` that was constructed without ``records``. Any use raises an error."""
-
-    def __init__(self) -> None:
-        pass
-
-    def __getattr__(self, name: str) -> Any:
-        raise AttributeError("this HeldJob belongs to no queue; create it with emq.testing.held_job()")
-
-
 class HeldJob(NamedTuple):
     """A claimed job, as a handler receives it.
 
@@ -147,7 +138,7 @@ class HeldJob(NamedTuple):
     group: str | None
     lease: Lease
     max_attempts: int
-    records: JobRecords = _NoRecords()
+    records: JobRecords
 
     @property
     def queue(self) -> str:

@@ -10,12 +10,9 @@ import math
 import time
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Literal, cast, overload
+from typing import TYPE_CHECKING, Any, Literal, cast
 
 from ..backoff import _with_unit_check
-from ..compat.calls import argument_aliases
-from ..compat.connectors import accepts_connector
-from ..connection.connector import Connector
 from ..durations import Milliseconds
 from ..errors import Closed, EmqError, MalformedArgument, Uncertain, WrongState
 from ..queue.events import EventPublisher
@@ -91,27 +88,6 @@ class Worker:
             ``batch`` is the result of `emq.tasks`.
     """
 
-    @overload
-    def __init__(
-        self,
-        queue: Queue,
-        handler: EachHandler | None = None,
-        *,
-        batch: BatchHandler | None = None,
-        options: WorkerOptions | None = None,
-    ) -> None: ...
-    @overload
-    def __init__(
-        self,
-        conn: Connector,
-        queue: str,
-        *,
-        each: EachHandler | None = None,
-        batch: BatchHandler | None = None,
-        options: WorkerOptions | None = None,
-    ) -> None: ...
-    @accepts_connector
-    @argument_aliases(each="handler")
     def __init__(
         self,
         queue: Queue,

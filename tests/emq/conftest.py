@@ -53,8 +53,8 @@ async def conn(anywhere_url: str) -> AsyncIterator[emq.Connector]:
 
 
 @pytest.fixture
-def jobs(conn: emq.Connector, queue: str) -> emq.Jobs:
-    return emq.Jobs(conn, queue)
+def jobs(conn: emq.Connector, queue: str) -> emq.Queue:
+    return emq.Queue(conn, queue)
 
 
 @pytest.fixture

@@ -112,9 +112,9 @@ async def queue_name(case: Case) -> None:
 
 @exceeds("emq.limits.KEY_CHARS")
 async def natural_key(case: Case) -> None:
-    await case.queue.enqueue("", key="x" * case.limit)
+    await case.queue.enqueue(emq.mint("JOB"), "", key="x" * case.limit)
     with pytest.raises(MalformedArgument, match="natural key"):
-        await case.queue.enqueue("", key=HUGE_TEXT)
+        await case.queue.enqueue(emq.mint("JOB"), "", key=HUGE_TEXT)
 
 
 @exceeds("emq.limits.REPEAT_CHARS")

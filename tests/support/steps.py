@@ -11,9 +11,10 @@ from collections.abc import Callable
 from unittest.mock import patch
 
 import emq
+from emq import Lease
 from emq.keys import Keyspace
 from emq.support.background import call_on
-from emq.worker.leasing.lease import Lease, now
+from emq.support.clock import now
 from emq.worker.leasing.lease_keeper import LeaseKeeper
 from emq.worker.running import loop_guard
 from emq.worker.worker import Worker

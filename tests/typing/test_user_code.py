@@ -117,7 +117,7 @@ def test_sync_producer_api_is_typed(valkey_url: str, queue: str) -> None:
         mail = producer.queue(queue)
         assert mail.enqueue(emq.mint("JOB"), "a letter") is emq.ENQUEUED
         assert_type(mail.enqueue_many([(emq.mint("JOB"), b"")]), list[emq.Verdict])
-        assert_type(mail.enqueue("a reminder", key="invoice:42"), KeyVerdict)
+        assert_type(mail.enqueue(emq.mint("JOB"), "a reminder", key="invoice:42"), KeyVerdict)
         assert mail.lanes.send_until_landed([(emq.group("USR", 7), emq.mint("JOB"), "")]) == [emq.ENQUEUED]
 
 

@@ -51,13 +51,14 @@ def main() -> None:
     outlive_terminal()
     escape_unencodable()
     while True:
-        location, sys.argv, *settings = json.loads(_receive(channel))
+        location, sys.argv, log_level, options = json.loads(_receive(channel))
         try:
             runner = _load(Location(*location))
         except BaseException as error:
             channel.sendall(frame_message(encode_raised(error)))
             continue
-        _configure(runner, *settings)
+        vars(runner.task.options).update(options)
+        _start_logging(log_level)
         note_inherited()
         channel.sendall(frame_message(encode_returned(DONE)))
         channel.sendall(frame_message(_run(runner, _receive(channel))))
@@ -72,13 +73,6 @@ class _ChildRunner(Runner):
     async def in_thread(self, function: Callable[[], object]) -> object:
         value = call_with_fresh_connections(function)
         return asyncio.run(_await_value(value)) if inspect.isawaitable(value) else value
-
-
-def _configure(runner: Runner, log_level: int | None = None, options: Any = ()) -> None:
-    """Apply the worker's settings. A worker of emq 0.4.0 sends neither, and one of 0.5.0 no options."""
-    vars(runner.task.options).update(options)
-    if log_level is not None:
-        _start_logging(log_level)
 
 
 @cache

@@ -49,7 +49,8 @@ class Config:
     metrics: tuple[str, int] | None
     log_level: str | None
     supervised: bool
-    # These fields need defaults, because a supervisor that is still running an older release does not send them.
+    # After an upgrade in place, a running supervisor starts processes of the new release. So give each new field a
+    # default, and accept each field that the previous release sends.
     rerun_interrupted: bool = False
     remember_ms: int = REMEMBER_MS
     max_jobs: int | None = None
@@ -57,7 +58,7 @@ class Config:
     overlap: bool = False  # whether the supervisor can start a replacement while the process is still running
     keep_dead_ms: int | None = None
     has_url_flag: bool = True  # if not, an app's own URL applies
-    finish_single_attempts: bool = False  # an older Django supervisor's way to say that it has no --grace
+    finish_single_attempts: bool = False  # unused, but a supervisor of 0.11.0 sends it
     has_grace_flag: bool = True  # if not, the workload says which jobs a shutdown waits for
     shows_jobs: bool = False  # whether to log each job, whatever the log level
     beat_ms: int = BEAT_MS

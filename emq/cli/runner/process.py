@@ -99,7 +99,7 @@ def _extra_shutdown_s(config: Config, options: WorkerOptions) -> float:
 
 def _must_finish(config: Config, workload: Workload) -> Callable[[HeldJob], bool] | None:
     """Return a test for the jobs that a shutdown waits for, or ``None`` if it waits for none."""
-    if config.finish_single_attempts or not config.has_grace_flag:
+    if not config.has_grace_flag:
         return workload.must_finish(config.rerun_interrupted)
     if workload.finishing:
         log.warning(

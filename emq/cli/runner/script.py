@@ -18,7 +18,7 @@ from ...results import described
 from .shutdown import exit_now
 
 SCRIPT_VARIABLE = "_EMQ_SCRIPT"
-"""Holds the script's command line. A process of emq 0.9.0 ignores a variable, but would refuse a new setting."""
+"""Holds the script's command line. A supervisor of 0.11.0 passes it in the same way."""
 
 TIMEOUT_S = 60
 """How long a script may take to reach the command. It may be waiting for a lock that the supervisor holds."""

@@ -10,7 +10,7 @@ from functools import partial
 
 from ...errors import LeaseLost
 from ...support.background import call_on, wait_at_most
-from ...support.clock import now as now
+from ...support.clock import now
 from ...support.forks import after_fork
 
 OnLost = Callable[["Lease"], None]
@@ -60,10 +60,6 @@ class Lease:
         renew_at: float,
         on_lost: OnLost | None,
         loop: asyncio.AbstractEventLoop | None = None,
-        *,
-        # `home` is the former name of `loop`. It is a plain parameter, because a decorator that renames arguments
-        # would be too slow for an object that is created for every job.
-        home: asyncio.AbstractEventLoop | None = None,
     ) -> None:
         self.id: str = id
         self.token: int = token
@@ -74,7 +70,7 @@ class Lease:
         self.renew_at: float = renew_at
         self._until = until
         self._on_lost = on_lost
-        self._loop = loop or home
+        self._loop = loop
         self._is_lost = False
         self._was_notified = False
         self._waiters: tuple[Callable[[], object], ...] = ()

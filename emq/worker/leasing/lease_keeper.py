@@ -18,12 +18,13 @@ from ...connection.connector import Connector, open_connector
 from ...connection.native import Executor, Wire
 from ...durations import Duration, Milliseconds, as_ms, as_seconds
 from ...errors import EmqError, ServerRefused, reason_of
-from ...queue.jobs import Jobs
+from ...queue.jobs import Queue
 from ...support.background import call_on, cancel_and_wait, current_loop, wait_at_most
+from ...support.clock import now
 from ..failing_steps import FailingSteps
 from ..job import mark_cancelled
 from ..options import LEASE_MS, LeaseStats
-from .lease import Lease, OnLost, now
+from .lease import Lease, OnLost
 
 log: logging.Logger = logging.getLogger("emq.leases")
 
@@ -123,10 +124,10 @@ __all__ = ["Lease", "LeaseKeeper"]
 STOP_TIMEOUT_S = 5.0
 _POLL_INTERVAL_S = 0.005
 
-Guard: TypeAlias = Callable[[Jobs, Sequence[Lease]], Awaitable[Sequence[Lease]]]
+Guard: TypeAlias = Callable[[Queue, Sequence[Lease]], Awaitable[Sequence[Lease]]]
 """A hook that runs on the keeper's thread before each extension, and returns the leases to stop extending."""
 
-Watch: TypeAlias = Callable[[Callable[[], Awaitable[Jobs]]], Coroutine[None, None, None]]
+Watch: TypeAlias = Callable[[Callable[[], Awaitable[Queue]]], Coroutine[None, None, None]]
 """A coroutine function that runs on the keeper's thread until the keeper stops. It is passed a function that returns
 a queue object that uses the keeper's connection.
 """
@@ -267,7 +268,7 @@ class LeaseKeeper:
         """Stop extending leases, without reporting them as lost. Thread-safe and non-blocking."""
         self._lease_table.drop(leases)
 
-    async def connect(self) -> tuple[Connector, Jobs]:
+    async def connect(self) -> tuple[Connector, Queue]:
         """Open a connection for the keeper's thread."""
         conn = await open_connector(self._url, self._wire)
         try:
@@ -277,7 +278,7 @@ class LeaseKeeper:
         except BaseException:
             await conn.close()
             raise
-        return conn, Jobs(conn, self._queue)
+        return conn, Queue(conn, self._queue)
 
     def note(self, failure: Exception | None, failures: int) -> None:
         """Count an extension call, and log the first failure of a series and the recovery from it.
@@ -330,7 +331,7 @@ class _RenewalThread:
         self._wakeup = asyncio.Event()
         self._task: asyncio.Task[None] | None = None
         self._stopping = False
-        self._connect_task: asyncio.Task[tuple[Connector, Jobs]] | None = None
+        self._connect_task: asyncio.Task[tuple[Connector, Queue]] | None = None
         self._failures = 0
         # After a failed call, the next attempt waits until this time.
         self._not_before = -math.inf
@@ -379,11 +380,11 @@ class _RenewalThread:
             await self._renew(leases)
             self._not_before = now() + self._backoff(self._failures) / 1000 if self._failures else -math.inf
 
-    async def _queue(self) -> Jobs:
+    async def _queue(self) -> Queue:
         _, jobs = await asyncio.shield(self._connection())
         return jobs
 
-    def _connection(self) -> asyncio.Task[tuple[Connector, Jobs]]:
+    def _connection(self) -> asyncio.Task[tuple[Connector, Queue]]:
         """Return the task that opens the connection, starting a new one if there is none or it has failed.
 
         Connecting is a separate task, so that it can continue after an extension call has timed out.
@@ -395,7 +396,7 @@ class _RenewalThread:
             connect_task = self._connect_task = asyncio.create_task(self._keeper.connect())
         return connect_task
 
-    async def _disconnect(self, connect_task: asyncio.Task[tuple[Connector, Jobs]] | None) -> None:
+    async def _disconnect(self, connect_task: asyncio.Task[tuple[Connector, Queue]] | None) -> None:
         if connect_task is None:
             return
         connect_task.cancel()
@@ -403,7 +404,9 @@ class _RenewalThread:
         if not isinstance(connect_result, BaseException):
             await connect_result[0].close()
 
-    async def _reconnect(self, connect_task: asyncio.Task[tuple[Connector, Jobs]]) -> tuple[Connector, Jobs]:
+    async def _reconnect(
+        self, connect_task: asyncio.Task[tuple[Connector, Queue]]
+    ) -> tuple[Connector, Queue]:
         await self._disconnect(connect_task)
         return await self._keeper.connect()
 

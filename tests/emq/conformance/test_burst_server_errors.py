@@ -17,7 +17,7 @@ pytestmark = pytest.mark.slow
 
 async def test_enqueue_many_reloads_a_flushed_script(own_server: ServerProcess, queue: str) -> None:
     async with await emq.connect(own_server.url) as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         await jobs.enqueue(emq.mint("JOB"), b"")
         own_server.command("SCRIPT", "FLUSH")
 
@@ -49,7 +49,7 @@ async def test_out_of_memory_server_refuses_new_jobs_but_processes_existing_ones
     own_real_server: ServerProcess, queue: str
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:
-        jobs, make = emq.Jobs(conn, queue), Maker(conn, queue)
+        jobs, make = emq.Queue(conn, queue), Maker(conn, queue)
         await jobs.enqueue_many([(id, b"x") for id in ids(6)])
         one, two, three, four = await jobs.claim_batch(4)
         own_real_server.command("CONFIG", "SET", "maxmemory-policy", "noeviction")
@@ -76,7 +76,7 @@ async def test_out_of_memory_server_refuses_new_jobs_but_processes_existing_ones
 
 async def test_read_only_replica_refuses_each_item_as_transient(replica_url: str, queue: str) -> None:
     async with await emq.connect(replica_url) as conn:
-        verdicts = await emq.Jobs(conn, queue).enqueue_many([(id, b"x") for id in ids(2)])
+        verdicts = await emq.Queue(conn, queue).enqueue_many([(id, b"x") for id in ids(2)])
 
     assert as_strings(verdicts) == ["refused:READONLY"] * 2
     assert all(isinstance(verdict, emq.Refused) and verdict.transient for verdict in verdicts)

@@ -26,7 +26,7 @@ async def test_cancel_removes_an_unfinished_job_and_keeps_its_id_reserved(
     if place == "lane":
         (id,) = await fill(jobs.lanes, A, 1)
     elif place == "pending":
-        id = (await jobs.enqueue("x", key="invoice:42")).holder
+        id = (await jobs.enqueue(emq.mint("JOB"), "x", key="invoice:42")).holder
     else:
         id = (await getattr(make, place)()).id
 

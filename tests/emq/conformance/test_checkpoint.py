@@ -12,7 +12,7 @@ from tests.emq.core.makers import Maker
 
 @pytest.mark.parametrize(("state", "error"), TABLE)
 async def test_checkpoint_requires_the_current_lease(
-    jobs: emq.Jobs, make: Maker, state: str, error: type[emq.EmqError] | None
+    jobs: emq.Queue, make: Maker, state: str, error: type[emq.EmqError] | None
 ) -> None:
     claim: emq.Claim = await getattr(make, state)()
     old_deadline, before = await make.score(make.keys.active, claim.id), await make.server_ms()
@@ -29,7 +29,7 @@ async def test_checkpoint_requires_the_current_lease(
 
 
 async def test_checkpoint_survives_death_and_requeue_and_is_deleted_on_completion(
-    jobs: emq.Jobs, make: Maker
+    jobs: emq.Queue, make: Maker
 ) -> None:
     claim = await make.active()
     await jobs.checkpoint(claim.id, claim.token, "page 3", 60_000)

@@ -27,7 +27,7 @@ async def run_claim(make: Maker, size: int, source: str, max_bytes: int = 0) -> 
 
 
 async def test_claim_returns_the_oldest_job_with_fencing_token_1_and_a_lease(
-    jobs: emq.Jobs, make: Maker
+    jobs: emq.Queue, make: Maker
 ) -> None:
     older, newer = ids(2)
     await jobs.enqueue_many([(newer, b"new"), (older, b"old")])
@@ -42,7 +42,7 @@ async def test_claim_returns_the_oldest_job_with_fencing_token_1_and_a_lease(
     assert await make.members(make.keys.pending) == [newer]
 
 
-async def test_each_claim_of_a_job_increments_its_fencing_token(jobs: emq.Jobs, make: Maker) -> None:
+async def test_each_claim_of_a_job_increments_its_fencing_token(jobs: emq.Queue, make: Maker) -> None:
     first = await make.reaped()
 
     second = await jobs.claim()
@@ -50,13 +50,13 @@ async def test_each_claim_of_a_job_increments_its_fencing_token(jobs: emq.Jobs, 
     assert second == emq.Claim(first.id, first.payload, 2, None)
 
 
-async def test_claim_returns_nothing_from_an_empty_queue(jobs: emq.Jobs) -> None:
+async def test_claim_returns_nothing_from_an_empty_queue(jobs: emq.Queue) -> None:
     assert await jobs.claim() is None
     assert await jobs.claim_batch(5) == []
 
 
 async def test_claim_batch_returns_the_oldest_jobs_in_order_with_one_deadline(
-    jobs: emq.Jobs, make: Maker
+    jobs: emq.Queue, make: Maker
 ) -> None:
     many = ids(7)
     await jobs.enqueue_many([(id, id) for id in reversed(many)])
@@ -70,7 +70,7 @@ async def test_claim_batch_returns_the_oldest_jobs_in_order_with_one_deadline(
     assert [claim.id for claim in await jobs.claim_batch(5)] == many[5:]
 
 
-async def test_batch_larger_than_one_script_call_is_claimed_in_full(jobs: emq.Jobs) -> None:
+async def test_batch_larger_than_one_script_call_is_claimed_in_full(jobs: emq.Queue) -> None:
     many = ids(1_203)
     await jobs.enqueue_many([(id, b"") for id in many])
 
@@ -79,7 +79,7 @@ async def test_batch_larger_than_one_script_call_is_claimed_in_full(jobs: emq.Jo
     assert [claim.id for claim in claims] == many[:1_200]
 
 
-async def test_concurrent_claims_never_return_the_same_job(jobs: emq.Jobs) -> None:
+async def test_concurrent_claims_never_return_the_same_job(jobs: emq.Queue) -> None:
     many = ids(300)
     await jobs.enqueue_many([(id, b"") for id in many])
 
@@ -91,7 +91,7 @@ async def test_concurrent_claims_never_return_the_same_job(jobs: emq.Jobs) -> No
 @sends_nothing
 @pytest.mark.parametrize("number", [0, -1, 1.5, True, "5", 10**15])
 async def test_numbers_out_of_range_are_refused_before_anything_is_sent(
-    jobs: emq.Jobs, make: Maker, number: int
+    jobs: emq.Queue, make: Maker, number: int
 ) -> None:
     await make.waiting()
 
@@ -172,7 +172,7 @@ async def test_full_lanes_leave_room_for_a_single_pending_job_and_fill_the_rest_
     assert Counter(claim.group for claim in claims) == Counter({high: urgent, A: 9, None: 1})
 
 
-async def test_paused_queue_accepts_jobs_but_refuses_claims(jobs: emq.Jobs, make: Maker, queue: str) -> None:
+async def test_paused_queue_accepts_jobs_but_refuses_claims(jobs: emq.Queue, make: Maker, queue: str) -> None:
     admin = make.conn.queue(queue).admin
     await admin.pause()
     assert await admin.paused()
@@ -200,7 +200,7 @@ async def test_resume_wakes_a_worker_only_if_there_is_work(make: Maker, queue: s
     assert await make.wakes() == 1
 
 
-async def test_claim_takes_no_job_if_the_active_key_has_the_wrong_type(jobs: emq.Jobs, make: Maker) -> None:
+async def test_claim_takes_no_job_if_the_active_key_has_the_wrong_type(jobs: emq.Queue, make: Maker) -> None:
     id = await make.waiting()
     await make.conn.command("SET", make.keys.active, "x")
 
@@ -213,7 +213,7 @@ async def test_claim_takes_no_job_if_the_active_key_has_the_wrong_type(jobs: emq
     assert await make.field(id, "attempts") == b"0"
 
 
-async def test_claim_leaves_a_wake_token_only_if_jobs_remain(jobs: emq.Jobs, make: Maker) -> None:
+async def test_claim_leaves_a_wake_token_only_if_jobs_remain(jobs: emq.Queue, make: Maker) -> None:
     await jobs.enqueue_many([(id, b"") for id in ids(3)])
     await make.clear_wake_tokens()
 
@@ -242,7 +242,7 @@ async def test_last_claim_deletes_echomq_s_wake_tokens_and_keeps_emq_s_for_a_sch
 
 @pytest.mark.parametrize(("limit", "ring"), [(2, []), (3, [GROUP])])
 async def test_claiming_a_grouped_job_from_pending_counts_it_in_its_lane(
-    jobs: emq.Jobs, make: Maker, limit: int, ring: list[str]
+    jobs: emq.Queue, make: Maker, limit: int, ring: list[str]
 ) -> None:
     # Another client can put a grouped job into pending instead of its lane.
     id = await make.in_lane(GROUP)
@@ -280,7 +280,7 @@ async def test_one_call_takes_a_single_grouped_job_from_pending_if_the_ring_is_l
     assert await make.in_flight(GROUP) == served
 
 
-async def test_counts_reports_each_state(jobs: emq.Jobs, make: Maker, queue: str) -> None:
+async def test_counts_reports_each_state(jobs: emq.Queue, make: Maker, queue: str) -> None:
     await make.gone()
     await make.dead()
     await make.scheduled()

@@ -17,7 +17,7 @@ from tests.support.waiting import until
 HOUR_MS = 3_600_000
 
 
-async def _complete_pending(jobs: emq.Jobs | emq.Lanes, count: int) -> list[str]:
+async def _complete_pending(jobs: emq.Queue | emq.Lanes, count: int) -> list[str]:
     """Claim and complete up to ``count`` jobs, and return their ids."""
     claims = await jobs.claim_batch(count, lease_ms=60_000)
     done = await jobs.complete_many([(claim.id, claim.token) for claim in claims])
@@ -30,7 +30,7 @@ async def _complete_pending(jobs: emq.Jobs | emq.Lanes, count: int) -> list[str]
 async def test_resending_a_completed_burst_returns_duplicates(
     conn: emq.Connector, queue: str, chunk: int
 ) -> None:
-    jobs, burst = emq.Jobs(conn, queue, chunk=chunk), pairs(30)
+    jobs, burst = emq.Queue(conn, queue, chunk=chunk), pairs(30)
     assert as_strings(await jobs.enqueue_many(burst)) == ["enqueued"] * 30
     assert await _complete_pending(jobs, 30) == [id for id, _ in burst]
 
@@ -43,7 +43,7 @@ async def test_resending_a_completed_burst_returns_duplicates(
 async def test_completed_ids_are_duplicates_for_lane_and_scheduled_enqueues_too(
     conn: emq.Connector, queue: str
 ) -> None:
-    lanes, jobs = emq.Lanes(conn, queue), emq.Jobs(conn, queue)
+    lanes, jobs = emq.Lanes(conn, queue), emq.Queue(conn, queue)
     burst = [(A, id, payload) for id, payload in pairs(3)]
     await lanes.enqueue_many(burst)
     first, *_ = await _complete_pending(lanes, 3)
@@ -55,7 +55,7 @@ async def test_completed_ids_are_duplicates_for_lane_and_scheduled_enqueues_too(
 
 async def test_completed_row_holds_only_its_state_and_expires(conn: emq.Connector, queue: str) -> None:
     # Complete one job alone and two in a batch.
-    jobs, keys = emq.Jobs(conn, queue, remember_ms=HOUR_MS), Keyspace(queue)
+    jobs, keys = emq.Queue(conn, queue, remember_ms=HOUR_MS), Keyspace(queue)
     ids = []
     for count in (1, 2):
         await jobs.enqueue_many(pairs(count))
@@ -74,7 +74,7 @@ async def test_completed_row_holds_only_its_state_and_expires(conn: emq.Connecto
 async def test_completed_id_can_be_reused_at_once_if_remember_ms_is_zero(
     conn: emq.Connector, queue: str
 ) -> None:
-    jobs, burst = emq.Jobs(conn, queue, remember_ms=0), pairs(2)
+    jobs, burst = emq.Queue(conn, queue, remember_ms=0), pairs(2)
     await jobs.enqueue_many(burst)
     await _complete_pending(jobs, 2)
 
@@ -82,7 +82,7 @@ async def test_completed_id_can_be_reused_at_once_if_remember_ms_is_zero(
 
 
 async def test_lease_and_admin_methods_treat_a_completed_job_as_gone(conn: emq.Connector, queue: str) -> None:
-    jobs, admin = emq.Jobs(conn, queue), conn.queue(queue).admin
+    jobs, admin = emq.Queue(conn, queue), conn.queue(queue).admin
     await jobs.enqueue_many(pairs(1))
     (id,) = await _complete_pending(jobs, 1)
 
@@ -106,7 +106,7 @@ async def test_lease_and_admin_methods_treat_a_completed_job_as_gone(conn: emq.C
 
 
 async def test_enqueue_overwrites_leftover_fields_of_a_partial_row(conn: emq.Connector, queue: str) -> None:
-    jobs, keys, burst = emq.Jobs(conn, queue), Keyspace(queue), pairs(2)
+    jobs, keys, burst = emq.Queue(conn, queue), Keyspace(queue), pairs(2)
     for id, _ in burst:
         await conn.command("HSET", keys.job(id), "progress", "90", "group", A)
 

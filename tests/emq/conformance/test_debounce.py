@@ -22,7 +22,7 @@ async def ready(jobs: emq.Queue) -> list[emq.Claim]:
 @pytest.fixture
 async def old(jobs: emq.Queue) -> emq.Claim:
     """A running job that has the key."""
-    await jobs.enqueue("old", key=KEY, debounce_ms=0)
+    await jobs.enqueue(emq.mint("JOB"), "old", key=KEY, debounce_ms=0)
     (claim,) = await ready(jobs)
     return claim
 
@@ -37,7 +37,7 @@ async def test_debounced_job_starts_as_soon_as_its_predecessor_ends(
         if in_lane:
             await jobs.lanes.enqueue(A, emq.mint("JOB"), payload, key=KEY, debounce_ms=0)
         else:
-            await jobs.enqueue(payload, key=KEY, debounce_ms=0)
+            await jobs.enqueue(emq.mint("JOB"), payload, key=KEY, debounce_ms=0)
         assert await ready(jobs) == []
     await make.clear_wake_tokens()
 
@@ -85,7 +85,7 @@ async def test_debounced_job_needs_no_promotion_however_its_predecessor_ends(
 async def test_drain_removes_both_the_debounced_job_and_its_predecessor(
     jobs: emq.Queue, make: Maker, old: emq.Claim
 ) -> None:
-    await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    await jobs.enqueue(emq.mint("JOB"), "new", key=KEY, debounce_ms=0)
     await jobs.retry(old.id, old.token, delay_ms=0)
     await jobs.conn.command("ZADD", make.keys.schedule, 1, old.id)
 
@@ -97,7 +97,7 @@ async def test_drain_removes_both_the_debounced_job_and_its_predecessor(
 async def test_debounced_job_is_due_at_once_when_its_predecessor_is_drained(
     jobs: emq.Queue, make: Maker, old: emq.Claim
 ) -> None:
-    _, new = await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    _, new = await jobs.enqueue(emq.mint("JOB"), "new", key=KEY, debounce_ms=0)
     await jobs.retry(old.id, old.token, delay_ms=0)
     assert await jobs.promote() == 1
     await make.clear_wake_tokens()
@@ -111,7 +111,7 @@ async def test_debounced_job_is_due_at_once_when_its_predecessor_is_drained(
 async def test_debounced_job_waits_for_the_retries_of_its_predecessor(
     jobs: emq.Queue, make: Maker, old: emq.Claim
 ) -> None:
-    await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    await jobs.enqueue(emq.mint("JOB"), "new", key=KEY, debounce_ms=0)
 
     await jobs.retry(old.id, old.token, delay_ms=0)
     assert [claim.id for claim in await ready(jobs)] == [old.id]
@@ -123,9 +123,9 @@ async def test_debounced_job_waits_for_the_retries_of_its_predecessor(
 async def test_finishing_the_predecessor_does_not_shorten_the_debounce_period(
     jobs: emq.Queue, old: emq.Claim
 ) -> None:
-    await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    await jobs.enqueue(emq.mint("JOB"), "new", key=KEY, debounce_ms=0)
     assert await ready(jobs) == []
-    await jobs.enqueue("newest", key=KEY, debounce_ms=600_000)
+    await jobs.enqueue(emq.mint("JOB"), "newest", key=KEY, debounce_ms=600_000)
 
     await jobs.complete(old.id, old.token)
 
@@ -136,10 +136,10 @@ async def test_finishing_the_predecessor_does_not_shorten_the_debounce_period(
 async def test_predecessor_regains_its_key_when_the_debounced_job_is_deleted(
     jobs: emq.Queue, old: emq.Claim, how: str
 ) -> None:
-    _, new = await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    _, new = await jobs.enqueue(emq.mint("JOB"), "new", key=KEY, debounce_ms=0)
     await (jobs.cancel(new) if how == "cancel" else jobs.admin.drain(scheduled=True))
 
-    await jobs.enqueue("third", key=KEY, debounce_ms=0)
+    await jobs.enqueue(emq.mint("JOB"), "third", key=KEY, debounce_ms=0)
 
     assert await ready(jobs) == []
     await jobs.complete(old.id, old.token)
@@ -150,7 +150,7 @@ async def test_debounced_job_is_rechecked_in_case_another_client_ends_its_predec
     jobs: emq.Queue, make: Maker, old: emq.Claim
 ) -> None:
     keys = Keyspace(jobs.name)
-    _, new = await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    _, new = await jobs.enqueue(emq.mint("JOB"), "new", key=KEY, debounce_ms=0)
     _, next_in_ms = await jobs.lanes.promote_and_look()
     assert next_in_ms == 5_000
 
@@ -163,7 +163,7 @@ async def test_debounced_job_is_rechecked_in_case_another_client_ends_its_predec
 async def test_debounced_job_that_another_client_promoted_early_runs_once(
     jobs: emq.Queue, make: Maker, old: emq.Claim
 ) -> None:
-    _, new = await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    _, new = await jobs.enqueue(emq.mint("JOB"), "new", key=KEY, debounce_ms=0)
     await jobs.conn.command("ZREM", make.keys.schedule, new)
     await jobs.conn.command("ZADD", make.keys.pending, 0, new)
     assert [claim.id for claim in await ready(jobs)] == [new]
@@ -176,7 +176,7 @@ async def test_debounced_job_that_another_client_promoted_early_runs_once(
 async def test_a_requeued_predecessor_does_not_shorten_the_retry_delay_of_a_debounced_job(
     jobs: emq.Queue, old: emq.Claim
 ) -> None:
-    await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    await jobs.enqueue(emq.mint("JOB"), "new", key=KEY, debounce_ms=0)
     await jobs.retry(old.id, old.token, max_attempts=1)
     (new,) = await ready(jobs)
     await jobs.retry(new.id, new.token, delay_ms=600_000)
@@ -200,7 +200,7 @@ async def test_a_folded_id_follows_the_job_that_runs_its_payload(jobs: emq.Queue
     await jobs.events.publish("completed", holder)
 
     assert (await result, await jobs.admin.state(folded)) == (b"NEW", emq.State.COMPLETED)
-    await jobs.enqueue("later", key=KEY, debounce_ms=0)
+    await jobs.enqueue(emq.mint("JOB"), "later", key=KEY, debounce_ms=0)
     assert await jobs.enqueue(folded, "new", key=KEY, debounce_ms=0) == (emq.DUPLICATE, holder)
 
 

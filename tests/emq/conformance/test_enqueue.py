@@ -16,7 +16,7 @@ from tests.emq.core.makers import Maker, as_strings, ids, pairs
 
 
 async def test_a_job_is_written_with_exactly_its_three_fields(
-    jobs: emq.Jobs, make: Maker, conn: emq.Connector, queue: str
+    jobs: emq.Queue, make: Maker, conn: emq.Connector, queue: str
 ) -> None:
     id = emq.mint("JOB")
 
@@ -29,7 +29,7 @@ async def test_a_job_is_written_with_exactly_its_three_fields(
 
 @pytest.mark.core
 async def test_enqueue_many_returns_a_verdict_per_item_and_duplicates_on_resend(
-    jobs: emq.Jobs, make: Maker
+    jobs: emq.Queue, make: Maker
 ) -> None:
     known = await make.waiting(b"first")
     new = ids(3)
@@ -51,7 +51,7 @@ async def test_enqueue_many_returns_a_verdict_per_item_and_duplicates_on_resend(
 
 
 @pytest.mark.core
-async def test_id_repeated_within_a_burst_is_enqueued_once(jobs: emq.Jobs, make: Maker) -> None:
+async def test_id_repeated_within_a_burst_is_enqueued_once(jobs: emq.Queue, make: Maker) -> None:
     one, other = ids(2)
 
     verdicts = await jobs.enqueue_many([(one, "1"), (other, "2"), (one, "3"), (one, "4")])
@@ -63,7 +63,7 @@ async def test_id_repeated_within_a_burst_is_enqueued_once(jobs: emq.Jobs, make:
 @pytest.mark.core
 @pytest.mark.parametrize("state", ["active", "scheduled", "dead", "reaped"])
 async def test_enqueue_returns_duplicate_for_a_known_id_in_any_state(
-    jobs: emq.Jobs, make: Maker, state: str
+    jobs: emq.Queue, make: Maker, state: str
 ) -> None:
     claim: emq.Claim = await getattr(make, state)()
     row = await make.conn.command("HGETALL", make.keys.job(claim.id))
@@ -78,7 +78,7 @@ async def test_enqueue_returns_duplicate_for_a_known_id_in_any_state(
     "id", ["", "JOB", "job0KHTOWnGLuA", "USR0KHTOWnGLuC", "JOBAzL8n0Y58m8", "JOB0KHTOWnGLuA\n"]
 )
 async def test_enqueue_many_refuses_only_the_items_with_an_invalid_id(
-    jobs: emq.Jobs, make: Maker, id: str
+    jobs: emq.Queue, make: Maker, id: str
 ) -> None:
     good = emq.mint("JOB")
 
@@ -92,7 +92,7 @@ async def test_enqueue_many_refuses_only_the_items_with_an_invalid_id(
 
 @sends_nothing
 async def test_enqueue_many_sends_nothing_if_every_item_is_invalid(
-    jobs: emq.Jobs, conn: emq.Connector
+    jobs: emq.Queue, conn: emq.Connector
 ) -> None:
     await conn.close()
 
@@ -100,7 +100,7 @@ async def test_enqueue_many_sends_nothing_if_every_item_is_invalid(
 
 
 @sends_nothing
-async def test_an_empty_burst_is_an_error(jobs: emq.Jobs) -> None:
+async def test_an_empty_burst_is_an_error(jobs: emq.Queue) -> None:
     with pytest.raises(emq.EmptyPipeline):
         await jobs.enqueue_many([])
 
@@ -108,7 +108,7 @@ async def test_an_empty_burst_is_an_error(jobs: emq.Jobs) -> None:
 @sends_nothing
 @pytest.mark.parametrize("payload", [None, 7, bytearray(b"x"), ["x"], "\ud800"])
 async def test_enqueue_many_refuses_only_the_item_with_an_unencodable_payload(
-    jobs: emq.Jobs, payload: str
+    jobs: emq.Queue, payload: str
 ) -> None:
     burst = [(emq.mint("JOB"), b"fine"), (emq.mint("JOB"), payload), (emq.mint("JOB"), "fine")]
 
@@ -121,7 +121,7 @@ async def test_enqueue_many_refuses_only_the_item_with_an_unencodable_payload(
 
 
 @sends_nothing
-async def test_enqueue_many_refuses_only_the_item_with_an_oversized_payload(jobs: emq.Jobs) -> None:
+async def test_enqueue_many_refuses_only_the_item_with_an_oversized_payload(jobs: emq.Queue) -> None:
     long = bytes(512 * 1024 * 1024 + 1)  # never written to, so it uses no memory
 
     verdicts = await jobs.enqueue_many([(emq.mint("JOB"), long), (emq.mint("JOB"), b"fine")])
@@ -134,7 +134,7 @@ async def test_enqueue_many_refuses_only_the_item_with_an_oversized_payload(jobs
     "item", ["JOB0KHTOWnGLuA", ("JOB0KHTOWnGLuA",), ("JOB0KHTOWnGLuA", b"x", 5), None, 7]
 )
 async def test_enqueue_many_raises_before_sending_if_an_item_is_not_a_pair(
-    jobs: emq.Jobs, item: object
+    jobs: emq.Queue, item: object
 ) -> None:
     with pytest.raises(
         MalformedArgument, match=r"must be a pair of JOB id and payload, not .*; nothing was sent"
@@ -144,7 +144,7 @@ async def test_enqueue_many_raises_before_sending_if_an_item_is_not_a_pair(
     assert await jobs.pending_size() == 0
 
 
-async def test_text_payload_is_encoded_as_utf_8(jobs: emq.Jobs) -> None:
+async def test_text_payload_is_encoded_as_utf_8(jobs: emq.Queue) -> None:
     await jobs.enqueue(emq.mint("JOB"), "🍎")
 
     claim = await jobs.claim()
@@ -153,7 +153,7 @@ async def test_text_payload_is_encoded_as_utf_8(jobs: emq.Jobs) -> None:
     assert claim.payload == "🍎".encode()
 
 
-async def test_a_burst_of_thousands_keeps_its_order(jobs: emq.Jobs) -> None:
+async def test_a_burst_of_thousands_keeps_its_order(jobs: emq.Queue) -> None:
     many = ids(5_000)
 
     verdicts = await jobs.enqueue_many([(id, b"x") for id in many[::2]])
@@ -163,7 +163,7 @@ async def test_a_burst_of_thousands_keeps_its_order(jobs: emq.Jobs) -> None:
     assert await jobs.pending_size() == 5_000
 
 
-async def test_job_key_of_the_wrong_type_refuses_only_its_item(jobs: emq.Jobs, make: Maker) -> None:
+async def test_job_key_of_the_wrong_type_refuses_only_its_item(jobs: emq.Queue, make: Maker) -> None:
     one, two, three = ids(3)
     await make.conn.command("SET", make.keys.job(two), "not a row")
 
@@ -175,7 +175,7 @@ async def test_job_key_of_the_wrong_type_refuses_only_its_item(jobs: emq.Jobs, m
     assert await make.members(make.keys.pending) == [one, three]
 
 
-async def test_a_key_of_the_wrong_type_leaves_no_half_written_job(jobs: emq.Jobs, make: Maker) -> None:
+async def test_a_key_of_the_wrong_type_leaves_no_half_written_job(jobs: emq.Queue, make: Maker) -> None:
     await make.conn.command("SET", make.keys.pending, "x")
     id = emq.mint("JOB")
 
@@ -187,7 +187,7 @@ async def test_a_key_of_the_wrong_type_leaves_no_half_written_job(jobs: emq.Jobs
 
 
 async def test_enqueue_in_and_enqueue_at_schedule_the_job_and_reserve_its_id(
-    jobs: emq.Jobs, make: Maker
+    jobs: emq.Queue, make: Maker
 ) -> None:
     soon, later = ids(2)
     before = await make.server_ms()
@@ -204,7 +204,7 @@ async def test_enqueue_in_and_enqueue_at_schedule_the_job_and_reserve_its_id(
     assert await jobs.enqueue(later, b"y") is emq.DUPLICATE
 
 
-async def test_job_scheduled_in_the_past_is_due_immediately(jobs: emq.Jobs) -> None:
+async def test_job_scheduled_in_the_past_is_due_immediately(jobs: emq.Queue) -> None:
     one, other = ids(2)
     await jobs.enqueue_at(one, b"x", 1)
     await jobs.enqueue_in(other, b"x", 0)
@@ -212,7 +212,7 @@ async def test_job_scheduled_in_the_past_is_due_immediately(jobs: emq.Jobs) -> N
     assert await jobs.promote() == 2
 
 
-async def test_enqueue_at_accepts_a_datetime(jobs: emq.Jobs, make: Maker) -> None:
+async def test_enqueue_at_accepts_a_datetime(jobs: emq.Queue, make: Maker) -> None:
     id = emq.mint("JOB")
     await jobs.enqueue_at(id, b"x", datetime(2033, 5, 18, 3, 33, 20, tzinfo=UTC))
 
@@ -222,7 +222,7 @@ async def test_enqueue_at_accepts_a_datetime(jobs: emq.Jobs, make: Maker) -> Non
 @sends_nothing
 @pytest.mark.parametrize("at", [1_900_000_000, 1_900_000_000.5, datetime(2033, 5, 18)])
 async def test_enqueue_at_rejects_seconds_and_naive_datetimes_with_a_hint(
-    jobs: emq.Jobs, lanes: emq.Lanes, at: int
+    jobs: emq.Queue, lanes: emq.Lanes, at: int
 ) -> None:
     for enqueue in (jobs.enqueue_at, partial(lanes.enqueue_at, emq.group("PLR", 1))):
         with pytest.raises(MalformedArgument, match=r"int\(seconds \* 1000\)|datetime\.now\(UTC\)"):
@@ -230,7 +230,7 @@ async def test_enqueue_at_rejects_seconds_and_naive_datetimes_with_a_hint(
 
 
 @sends_nothing
-async def test_enqueue_in_rejects_non_job_ids_and_invalid_delays(jobs: emq.Jobs, make: Maker) -> None:
+async def test_enqueue_in_rejects_non_job_ids_and_invalid_delays(jobs: emq.Queue, make: Maker) -> None:
     with pytest.raises(emq.ServerRefused) as refusal:
         await jobs.enqueue_in("USR0KHTOWnGLuC", b"", 5)
     assert refusal.value.code == "kind"
@@ -266,7 +266,9 @@ async def test_enqueue_and_schedule_scripts_reject_non_job_ids(conn: emq.Connect
 
 
 @pytest.mark.parametrize("copies", [1, 2])
-async def test_only_the_first_waiting_job_adds_a_wake_token(jobs: emq.Jobs, make: Maker, copies: int) -> None:
+async def test_only_the_first_waiting_job_adds_a_wake_token(
+    jobs: emq.Queue, make: Maker, copies: int
+) -> None:
     await jobs.enqueue_many(pairs(1) * copies)
     assert await make.wakes() == 1
 
@@ -275,12 +277,8 @@ async def test_only_the_first_waiting_job_adds_a_wake_token(jobs: emq.Jobs, make
     assert await make.wakes() == 0
 
 
-async def test_enqueue_with_wrong_arguments_suggests_the_correct_call(jobs: emq.Jobs) -> None:
-    with pytest.raises(MalformedArgument, match="with a star"):
-        await jobs.enqueue(pairs(1)[0])  # type: ignore[call-overload]
-    with pytest.raises(MalformedArgument, match="with a star"):
-        await jobs.enqueue(pairs(1)[0], key="x")  # type: ignore[call-overload]
-    with pytest.raises(MalformedArgument, match=r"enqueue\(emq.mint\('JOB'\), payload\)"):
-        await jobs.enqueue("hello")  # type: ignore[call-overload]
+async def test_enqueue_with_wrong_arguments_suggests_the_correct_call(jobs: emq.Queue) -> None:
+    with pytest.raises(TypeError, match="payload"):
+        await jobs.enqueue(emq.mint("JOB"), key="x")  # type: ignore[call-overload]
     with pytest.raises(emq.ServerRefused, match=r"create one with emq.mint\('JOB'\)"):
         await jobs.enqueue(emq.mint("ORD"), "hello")

@@ -20,7 +20,7 @@ pytestmark = pytest.mark.core
 
 @pytest.mark.parametrize(("state", "error"), TABLE)
 async def test_extend_lock_extends_an_active_lease_and_raises_for_other_states(
-    jobs: emq.Jobs, make: Maker, state: str, error: type[emq.EmqError] | None
+    jobs: emq.Queue, make: Maker, state: str, error: type[emq.EmqError] | None
 ) -> None:
     claim: emq.Claim = await getattr(make, state)()
     old_deadline = await make.score(make.keys.active, claim.id)
@@ -37,7 +37,7 @@ async def test_extend_lock_extends_an_active_lease_and_raises_for_other_states(
 
 @pytest.mark.parametrize(("state", "error"), TABLE)
 async def test_extend_locks_returns_the_ids_it_could_not_extend(
-    jobs: emq.Jobs, make: Maker, state: str, error: type[emq.EmqError] | None
+    jobs: emq.Queue, make: Maker, state: str, error: type[emq.EmqError] | None
 ) -> None:
     claim: emq.Claim = await getattr(make, state)()
     old_deadline = await make.score(make.keys.active, claim.id)
@@ -50,7 +50,7 @@ async def test_extend_locks_returns_the_ids_it_could_not_extend(
 
 
 async def test_extend_locks_uses_one_deadline_and_returns_failed_ids_in_input_order(
-    jobs: emq.Jobs, make: Maker
+    jobs: emq.Queue, make: Maker
 ) -> None:
     others = [await getattr(make, state)() for state, error in TABLE if error is not None]
     live = [await make.active() for _ in range(3)]
@@ -66,7 +66,7 @@ async def test_extend_locks_uses_one_deadline_and_returns_failed_ids_in_input_or
     assert None not in scores
 
 
-async def test_extend_locks_does_not_revive_a_reaped_lease(jobs: emq.Jobs, make: Maker) -> None:
+async def test_extend_locks_does_not_revive_a_reaped_lease(jobs: emq.Queue, make: Maker) -> None:
     claim = await make.reaped()
 
     await jobs.extend_locks([(claim.id, claim.token)], 600_000)
@@ -77,7 +77,7 @@ async def test_extend_locks_does_not_revive_a_reaped_lease(jobs: emq.Jobs, make:
 
 @pytest.mark.parametrize("broken", [False, True], ids=["sound", "a key that is no row"])
 async def test_extend_locks_gives_thousands_of_leases_one_deadline_and_reports_completed_jobs(
-    jobs: emq.Jobs, make: Maker, broken: bool
+    jobs: emq.Queue, make: Maker, broken: bool
 ) -> None:
     many = ids(3_000)
     await jobs.enqueue_many([(id, b"") for id in many])
@@ -100,7 +100,7 @@ async def test_extend_locks_gives_thousands_of_leases_one_deadline_and_reports_c
 
 @pytest.mark.parametrize("count", [EXTEND_SLICE + 1, 2 * EXTEND_SLICE])
 async def test_extend_locks_reads_the_clock_once_for_two_calls(
-    jobs: emq.Jobs, make: Maker, monkeypatch: pytest.MonkeyPatch, count: int
+    jobs: emq.Queue, make: Maker, monkeypatch: pytest.MonkeyPatch, count: int
 ) -> None:
     await jobs.enqueue_many([(id, b"") for id in ids(count)])
     held = await jobs.claim_batch(count)
@@ -114,7 +114,9 @@ async def test_extend_locks_reads_the_clock_once_for_two_calls(
     assert await make.conn.command("ZCOUNT", make.keys.active, deadline_ms, deadline_ms) == count
 
 
-async def test_extend_locks_script_takes_more_leases_than_lua_can_unpack(jobs: emq.Jobs, make: Maker) -> None:
+async def test_extend_locks_script_takes_more_leases_than_lua_can_unpack(
+    jobs: emq.Queue, make: Maker
+) -> None:
     # emq's client sends small calls, but other clients may not. Lua unpacks about 8,000 values, so the script works in
     # slices of 1,000 leases. The leases that fail are at the edges of those slices.
     many, k = ids(8_100), make.keys
@@ -132,13 +134,13 @@ async def test_extend_locks_script_takes_more_leases_than_lua_can_unpack(jobs: e
 
 
 @sends_nothing
-async def test_extend_locks_with_no_leases_sends_nothing(jobs: emq.Jobs, conn: emq.Connector) -> None:
+async def test_extend_locks_with_no_leases_sends_nothing(jobs: emq.Queue, conn: emq.Connector) -> None:
     await conn.close()
 
     assert await jobs.extend_locks([], 5_000) == []
 
 
-async def test_job_key_of_the_wrong_type_fails_only_its_own_extension(jobs: emq.Jobs, make: Maker) -> None:
+async def test_job_key_of_the_wrong_type_fails_only_its_own_extension(jobs: emq.Queue, make: Maker) -> None:
     broken, live = ids(1)[0], await make.active()
     await make.conn.command("SET", make.keys.job(broken), "x")
 
@@ -162,7 +164,7 @@ async def test_extend_locks_script_refuses_the_whole_call_for_a_key_of_the_wrong
 
 
 @sends_nothing
-async def test_extend_locks_sends_nothing_if_one_id_is_malformed(jobs: emq.Jobs, make: Maker) -> None:
+async def test_extend_locks_sends_nothing_if_one_id_is_malformed(jobs: emq.Queue, make: Maker) -> None:
     claim = await make.active()
     old_deadline = await make.score(make.keys.active, claim.id)
 
@@ -175,7 +177,7 @@ async def test_extend_locks_sends_nothing_if_one_id_is_malformed(jobs: emq.Jobs,
 @sends_nothing
 @pytest.mark.parametrize("lease_ms", [0, -1, 1.5, True, 10**15])
 async def test_a_lease_out_of_range_is_refused_before_anything_is_sent(
-    jobs: emq.Jobs, make: Maker, lease_ms: int
+    jobs: emq.Queue, make: Maker, lease_ms: int
 ) -> None:
     claim = await make.active()
 
@@ -235,7 +237,7 @@ async def test_fencing_token_is_compared_as_a_string(make: Maker) -> None:
     )
 
 
-async def test_lease_of_a_lane_job_can_be_extended(jobs: emq.Jobs, make: Maker) -> None:
+async def test_lease_of_a_lane_job_can_be_extended(jobs: emq.Queue, make: Maker) -> None:
     claim = await make.lane_active("PRT0KHTxoFhxxo")
 
     assert await jobs.extend_locks([(claim.id, claim.token)], 5_000) == []

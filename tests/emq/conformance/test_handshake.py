@@ -92,7 +92,7 @@ async def test_user_without_permissions_is_refused_per_item_and_nothing_is_writt
 ) -> None:
     own_real_server.command("ACL", "SETUSER", "ada", "on", ">pw", "~{emq}*", "+@all")
     async with await emq.connect(own_real_server.url + "&username=ada&password=pw") as conn:
-        verdicts = await emq.Jobs(conn, queue).enqueue_many(pairs(2))
+        verdicts = await emq.Queue(conn, queue).enqueue_many(pairs(2))
 
         assert [str(verdict) for verdict in verdicts] == ["refused:NOPERM"] * 2
         with pytest.raises(emq.ServerRefused) as refusal:

@@ -161,7 +161,7 @@ async def test_reassign_refuses_an_active_or_unknown_job(lanes: emq.Lanes, make:
 
 @pytest.mark.parametrize("state", ["flat", "scheduled", "dead"])
 async def test_reassign_moves_pending_scheduled_and_dead_jobs(
-    lanes: emq.Lanes, jobs: emq.Jobs, make: Maker, state: str
+    lanes: emq.Lanes, jobs: emq.Queue, make: Maker, state: str
 ) -> None:
     id = await make.waiting()
     if state != "flat":

@@ -12,18 +12,18 @@ from tests.emq.lanes.consistency import groups, ring_faults
 
 GROUP = "PRT0KHTxoFhxxo"
 
-Settle = Callable[[emq.Jobs, emq.Claim], Awaitable[object]]
+Settle = Callable[[emq.Queue, emq.Claim], Awaitable[object]]
 
 
-async def complete(jobs: emq.Jobs, claim: emq.Claim) -> None:
+async def complete(jobs: emq.Queue, claim: emq.Claim) -> None:
     await jobs.complete(claim.id, claim.token)
 
 
-async def schedule(jobs: emq.Jobs, claim: emq.Claim) -> None:
+async def schedule(jobs: emq.Queue, claim: emq.Claim) -> None:
     await jobs.retry(claim.id, claim.token, delay_ms=60_000)
 
 
-async def dead_letter(jobs: emq.Jobs, claim: emq.Claim) -> None:
+async def dead_letter(jobs: emq.Queue, claim: emq.Claim) -> None:
     await jobs.retry(claim.id, claim.token, max_attempts=1)
 
 
@@ -32,7 +32,7 @@ settles = pytest.mark.parametrize("settle", [complete, schedule, dead_letter], i
 
 @settles
 async def test_settling_decrements_the_in_flight_count_and_deletes_it_at_zero(
-    jobs: emq.Jobs, make: Maker, settle: Settle
+    jobs: emq.Queue, make: Maker, settle: Settle
 ) -> None:
     one, two = await make.lane_active(GROUP), await make.lane_active(GROUP)
 
@@ -45,7 +45,7 @@ async def test_settling_decrements_the_in_flight_count_and_deletes_it_at_zero(
 
 @settles
 async def test_settling_returns_a_lane_with_work_to_the_ring_and_wakes_a_worker(
-    jobs: emq.Jobs, make: Maker, settle: Settle
+    jobs: emq.Queue, make: Maker, settle: Settle
 ) -> None:
     # The lane is out of the ring because it is at its limit.
     claim = await make.lane_active(GROUP)
@@ -60,7 +60,7 @@ async def test_settling_returns_a_lane_with_work_to_the_ring_and_wakes_a_worker(
 
 @pytest.mark.parametrize("verb", ["complete_many", "release_many", "vacate"])
 async def test_a_batch_returns_each_lane_that_was_full_to_a_long_ring(
-    jobs: emq.Jobs, lanes: emq.Lanes, make: Maker, verb: str
+    jobs: emq.Queue, lanes: emq.Lanes, make: Maker, verb: str
 ) -> None:
     names = groups(8)
     for group in names[1::2]:
@@ -83,7 +83,7 @@ async def test_a_batch_returns_each_lane_that_was_full_to_a_long_ring(
 @settles
 @pytest.mark.parametrize("why", ["paused", "empty", "full", "there already"])
 async def test_settling_does_not_add_an_unservable_lane_to_the_ring(
-    jobs: emq.Jobs, make: Maker, settle: Settle, why: str
+    jobs: emq.Queue, make: Maker, settle: Settle, why: str
 ) -> None:
     claim = await make.lane_active(GROUP)
     if why != "empty":
@@ -103,7 +103,7 @@ async def test_settling_does_not_add_an_unservable_lane_to_the_ring(
 
 @settles
 async def test_settling_a_reaped_job_removes_it_from_its_lane_and_the_empty_lane_from_the_ring(
-    jobs: emq.Jobs, make: Maker, settle: Settle
+    jobs: emq.Queue, make: Maker, settle: Settle
 ) -> None:
     claim = await make.lane_active(GROUP)
     await make.expire_lease(claim.id)
@@ -122,7 +122,7 @@ async def test_settling_a_reaped_job_removes_it_from_its_lane_and_the_empty_lane
 
 @settles
 async def test_settling_a_reaped_job_keeps_a_lane_with_other_work_in_the_ring(
-    jobs: emq.Jobs, make: Maker, settle: Settle
+    jobs: emq.Queue, make: Maker, settle: Settle
 ) -> None:
     claim = await make.lane_active(GROUP)
     other = await make.in_lane(GROUP)
@@ -136,7 +136,7 @@ async def test_settling_a_reaped_job_keeps_a_lane_with_other_work_in_the_ring(
 
 
 @settles
-async def test_grouped_job_in_pending_can_be_settled(jobs: emq.Jobs, make: Maker, settle: Settle) -> None:
+async def test_grouped_job_in_pending_can_be_settled(jobs: emq.Queue, make: Maker, settle: Settle) -> None:
     claim = await make.lane_active(GROUP)
     await make.conn.command("ZREM", make.keys.active, claim.id)
     await make.conn.command("HDEL", make.keys.gactive, GROUP)
@@ -148,7 +148,9 @@ async def test_grouped_job_in_pending_can_be_settled(jobs: emq.Jobs, make: Maker
     assert await make.in_flight(GROUP) is None
 
 
-async def test_reap_returns_the_job_to_its_lane_and_the_lane_to_the_ring(jobs: emq.Jobs, make: Maker) -> None:
+async def test_reap_returns_the_job_to_its_lane_and_the_lane_to_the_ring(
+    jobs: emq.Queue, make: Maker
+) -> None:
     lapsed, held = await make.lane_active(GROUP), await make.lane_active(GROUP)
     await make.conn.command("HSET", make.keys.glimit, GROUP, "2")
     await make.expire_lease(lapsed.id)
@@ -163,7 +165,7 @@ async def test_reap_returns_the_job_to_its_lane_and_the_lane_to_the_ring(jobs: e
     assert await jobs.pending_size() == 0
 
 
-async def test_promoted_job_is_placed_in_its_lane(jobs: emq.Jobs, make: Maker) -> None:
+async def test_promoted_job_is_placed_in_its_lane(jobs: emq.Queue, make: Maker) -> None:
     claim = await make.lane_active(GROUP)
     await schedule(jobs, claim)
     await make.conn.command("ZADD", make.keys.schedule, 1, claim.id)
@@ -177,7 +179,7 @@ async def test_promoted_job_is_placed_in_its_lane(jobs: emq.Jobs, make: Maker) -
     assert await make.field(claim.id, "state") == b"pending"
 
 
-async def test_promoting_into_a_full_lane_does_not_add_it_to_the_ring(jobs: emq.Jobs, make: Maker) -> None:
+async def test_promoting_into_a_full_lane_does_not_add_it_to_the_ring(jobs: emq.Queue, make: Maker) -> None:
     claim, _held = await make.lane_active(GROUP), await make.lane_active(GROUP)
     await make.conn.command("HSET", make.keys.glimit, GROUP, "1")
     await schedule(jobs, claim)
@@ -191,7 +193,7 @@ async def test_promoting_into_a_full_lane_does_not_add_it_to_the_ring(jobs: emq.
 
 
 @pytest.mark.slow
-async def test_wake_tokens_of_lanes_are_bounded(jobs: emq.Jobs, make: Maker) -> None:
+async def test_wake_tokens_of_lanes_are_bounded(jobs: emq.Queue, make: Maker) -> None:
     for _ in range(80):
         claim = await make.lane_active(GROUP)
         await make.conn.command("DEL", make.keys.ring)
@@ -202,7 +204,7 @@ async def test_wake_tokens_of_lanes_are_bounded(jobs: emq.Jobs, make: Maker) -> 
 
 
 @pytest.mark.parametrize("verb", ["reap", "promote"])
-async def test_a_lane_of_the_wrong_type_loses_no_job(jobs: emq.Jobs, make: Maker, verb: str) -> None:
+async def test_a_lane_of_the_wrong_type_loses_no_job(jobs: emq.Queue, make: Maker, verb: str) -> None:
     claim = await make.lane_active(GROUP)
     source = make.keys.active if verb == "reap" else make.keys.schedule
     if verb == "promote":

@@ -173,7 +173,7 @@ async def test_partly_used_turn_expires(lanes: emq.Lanes, make: Maker) -> None:
 
 
 async def test_claim_any_splits_evenly_between_lanes_and_pending_and_fills_any_shortfall(
-    lanes: emq.Lanes, jobs: emq.Jobs, make: Maker
+    lanes: emq.Lanes, jobs: emq.Queue, make: Maker
 ) -> None:
     flat = ids(10)
     await jobs.enqueue_many([(id, b"x") for id in flat])
@@ -211,7 +211,7 @@ async def test_paused_queue_refuses_lane_claims(lanes: emq.Lanes, make: Maker, q
 
 
 async def test_lane_claim_drops_and_counts_ids_without_a_row(
-    lanes: emq.Lanes, make: Maker, jobs: emq.Jobs
+    lanes: emq.Lanes, make: Maker, jobs: emq.Queue
 ) -> None:
     ghosts = ids(30)
     for group in (A, B):
@@ -229,7 +229,7 @@ async def test_lane_claim_drops_and_counts_ids_without_a_row(
 
 @pytest.mark.parametrize(("group", "turns"), [(A, 1), (emq.group("PRI", 1), 1), (emq.group("PRI", -1), 2)])
 async def test_the_script_replies_with_its_misses(
-    make: Maker, jobs: emq.Jobs, group: str, turns: int
+    make: Maker, jobs: emq.Queue, group: str, turns: int
 ) -> None:
     """Each id without a row is a miss, and so is each turn without a job. A low priority passes its first turn."""
     await make.conn.command("ZADD", make.keys.lane(group), *(word for id in ids(3) for word in ("0", id)))

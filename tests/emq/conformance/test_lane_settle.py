@@ -138,7 +138,7 @@ async def test_a_delay_out_of_range_is_refused_before_anything_is_sent(lanes: em
     await lanes.complete(claim.id, 1)
 
 
-async def test_job_without_a_lane_can_be_delayed(jobs: emq.Jobs, make: Maker) -> None:
+async def test_job_without_a_lane_can_be_delayed(jobs: emq.Queue, make: Maker) -> None:
     claim = await make.active()
     await make.clear_wake_tokens()
 

@@ -67,7 +67,7 @@ async def test_one_batch_restores_all_of_its_lanes(lanes: emq.Lanes, make: Maker
 
 
 async def test_admin_methods_include_lanes_missing_from_the_ring(
-    lanes: emq.Lanes, jobs: emq.Jobs, make: Maker
+    lanes: emq.Lanes, jobs: emq.Queue, make: Maker
 ) -> None:
     await fill(lanes, A, 3)
     await fill(lanes, B, 2)

@@ -8,7 +8,7 @@ import emq
 from tests.emq.core.makers import Maker, ids
 
 
-async def test_claim_drops_and_counts_an_id_without_a_row(jobs: emq.Jobs, make: Maker) -> None:
+async def test_claim_drops_and_counts_an_id_without_a_row(jobs: emq.Queue, make: Maker) -> None:
     ghost, real = ids(2)
     await make.conn.command("ZADD", make.keys.pending, 0, ghost)
     await jobs.enqueue(real, b"x")
@@ -29,7 +29,7 @@ GARBAGE: list[str | bytes] = [
 HIGHEST = ["JOBA0zzzzzzzzz", "JOBAzL8n0Y58m6", "JOBAzL8n0Y58m7"]  # valid ids at the end of the range
 
 
-async def test_claim_drops_malformed_ids_in_pending(jobs: emq.Jobs, make: Maker) -> None:
+async def test_claim_drops_malformed_ids_in_pending(jobs: emq.Queue, make: Maker) -> None:
     for id in (*GARBAGE, *HIGHEST):
         row = f"{make.keys.base}job:".encode() + (id.encode() if isinstance(id, str) else id)
         await make.conn.command("HSET", row, "attempts", "0", "payload", "x")
@@ -56,7 +56,7 @@ async def test_claim_drops_malformed_ids_in_pending(jobs: emq.Jobs, make: Maker)
     ids=str,
 )
 async def test_claim_drops_a_corrupt_row_and_returns_the_other_jobs(
-    jobs: emq.Jobs, make: Maker, row: tuple[str, ...]
+    jobs: emq.Queue, make: Maker, row: tuple[str, ...]
 ) -> None:
     one, broken, three = ids(3)
     await jobs.enqueue_many([(one, b"x"), (three, b"x")])
@@ -69,7 +69,7 @@ async def test_claim_drops_a_corrupt_row_and_returns_the_other_jobs(
     assert (await jobs.counts()).dropped == 1
 
 
-async def test_claim_finds_a_job_behind_thousands_of_ids_without_rows(jobs: emq.Jobs, make: Maker) -> None:
+async def test_claim_finds_a_job_behind_thousands_of_ids_without_rows(jobs: emq.Queue, make: Maker) -> None:
     # More than one script call examines.
     ghosts = ids(2_500)
     await make.conn.command("ZADD", make.keys.pending, *(word for id in ghosts for word in ("0", id)))

@@ -37,22 +37,22 @@ async def _end(make: Maker, how: str) -> None:
     "how", ["completed", "buried", "removed", "drained", "completed by a client that knows no keys"]
 )
 async def test_natural_key_is_reserved_until_its_job_ends(jobs: emq.Queue, make: Maker, how: str) -> None:
-    verdict, holder = await jobs.enqueue("first", key=KEY)
+    verdict, holder = await jobs.enqueue(emq.mint("JOB"), "first", key=KEY)
     assert verdict is emq.ENQUEUED
 
-    assert await jobs.enqueue("second", key=KEY) == (emq.DUPLICATE, holder)
+    assert await jobs.enqueue(emq.mint("JOB"), "second", key=KEY) == (emq.DUPLICATE, holder)
 
     # The key is free once its job has ended.
     await _end(make, how)
     if "knows no keys" not in how:
         assert await jobs.admin.dedup_owner(KEY) is None
-    assert (await jobs.enqueue("third", key=KEY)).verdict is emq.ENQUEUED
+    assert (await jobs.enqueue(emq.mint("JOB"), "third", key=KEY)).verdict is emq.ENQUEUED
 
 
 async def test_complete_many_frees_natural_keys(jobs: emq.Queue) -> None:
     keys = [f"invoice:{number}" for number in range(3)]
     for key in keys:
-        await jobs.enqueue("x", key=key)
+        await jobs.enqueue(emq.mint("JOB"), "x", key=key)
     await jobs.enqueue(emq.mint("JOB"), "without one")
 
     assert set(await jobs.complete_many(await jobs.claim_batch(4))) == {emq.Settlement.COMPLETED}
@@ -97,24 +97,24 @@ async def test_a_job_in_a_lane_takes_a_key_without_other_options(lanes: emq.Lane
 
 
 async def test_requeued_dead_job_regains_its_key_if_the_key_is_free(jobs: emq.Queue, make: Maker) -> None:
-    _, id = await jobs.enqueue("1", key=KEY)
+    _, id = await jobs.enqueue(emq.mint("JOB"), "1", key=KEY)
     await _end(make, "buried")
     await jobs.dead_letters.requeue(id)
-    assert await jobs.enqueue("2", key=KEY) == (emq.DUPLICATE, id)
+    assert await jobs.enqueue(emq.mint("JOB"), "2", key=KEY) == (emq.DUPLICATE, id)
 
     await _end(make, "buried")
-    _, other = await jobs.enqueue("3", key=KEY)
+    _, other = await jobs.enqueue(emq.mint("JOB"), "3", key=KEY)
     await jobs.dead_letters.requeue(id)
-    assert await jobs.enqueue("4", key=KEY) == (emq.DUPLICATE, other)
+    assert await jobs.enqueue(emq.mint("JOB"), "4", key=KEY) == (emq.DUPLICATE, other)
 
 
 async def test_key_with_a_ttl_outlives_its_job(jobs: emq.Queue, make: Maker) -> None:
-    _, first = await jobs.enqueue("x", key=KEY, ttl_ms=HOUR_MS)
+    _, first = await jobs.enqueue(emq.mint("JOB"), "x", key=KEY, ttl_ms=HOUR_MS)
     await _end(make, "completed")
 
-    assert await jobs.enqueue("y", key=KEY) == (emq.DUPLICATE, first)
+    assert await jobs.enqueue(emq.mint("JOB"), "y", key=KEY) == (emq.DUPLICATE, first)
     await make.conn.command("DEL", make.keys.dedup(KEY))  # simulate expiry
-    assert (await jobs.enqueue("y", key=KEY, ttl_ms=HOUR_MS)).verdict is emq.ENQUEUED
+    assert (await jobs.enqueue(emq.mint("JOB"), "y", key=KEY, ttl_ms=HOUR_MS)).verdict is emq.ENQUEUED
 
 
 async def test_debounce_keeps_the_last_payload_and_postpones_the_job(jobs: emq.Queue, make: Maker) -> None:
@@ -137,13 +137,13 @@ async def test_debounce_creates_a_new_job_if_the_previous_one_has_started(
     jobs: emq.Queue, make: Maker
 ) -> None:
     # The lease has expired, but its holder may still settle the job.
-    _, one = await jobs.enqueue("1", key=KEY)
+    _, one = await jobs.enqueue(emq.mint("JOB"), "1", key=KEY)
     claim = await jobs.claim()
     assert claim is not None
     await make.expire_lease(one)
     await jobs.reap()
 
-    verdict, two = await jobs.enqueue("2", key=KEY, debounce_ms=0)
+    verdict, two = await jobs.enqueue(emq.mint("JOB"), "2", key=KEY, debounce_ms=0)
 
     assert verdict is emq.ENQUEUED
     await jobs.complete(one, claim.token)
@@ -155,13 +155,13 @@ async def test_debounce_creates_a_new_job_if_the_previous_one_has_started(
 async def test_debouncing_a_failed_job_replaces_its_payload_and_clears_its_checkpoint(
     jobs: emq.Queue,
 ) -> None:
-    _, id = await jobs.enqueue("1", key=KEY)
+    _, id = await jobs.enqueue(emq.mint("JOB"), "1", key=KEY)
     claim = await jobs.claim()
     assert claim is not None
     await jobs.checkpoint(id, claim.token, "half of 1", 60_000)
     await jobs.retry(id, claim.token, delay_ms=HOUR_MS)
 
-    assert await jobs.enqueue("2", key=KEY, debounce_ms=0) == (emq.DUPLICATE, id)
+    assert await jobs.enqueue(emq.mint("JOB"), "2", key=KEY, debounce_ms=0) == (emq.DUPLICATE, id)
 
     await jobs.promote()
     assert await jobs.claim() == emq.Claim(id, b"2", 2)
@@ -181,18 +181,18 @@ async def test_resending_a_keyed_job_is_a_duplicate_even_after_completion(
 
 async def test_invalid_keyed_enqueues_are_refused_before_anything_is_sent(jobs: emq.Queue) -> None:
     with pytest.raises(MalformedArgument, match=r"keys? must .* string"):
-        await jobs.enqueue("x", key="")
+        await jobs.enqueue(emq.mint("JOB"), "x", key="")
     with pytest.raises(MalformedArgument, match="cannot be combined"):
-        await jobs.enqueue("x", key=KEY, ttl_ms=5, debounce_ms=5)
+        await jobs.enqueue(emq.mint("JOB"), "x", key=KEY, ttl_ms=5, debounce_ms=5)
     with pytest.raises(MalformedArgument, match="one string for each of the 1 jobs"):
         await jobs.enqueue_many([(ids(1)[0], "x")], keys=KEY)
     with pytest.raises(MalformedArgument, match="ttl_ms"):
-        await jobs.enqueue("x", key=KEY, ttl_ms=0)
+        await jobs.enqueue(emq.mint("JOB"), "x", key=KEY, ttl_ms=0)
     with pytest.raises(emq.ServerRefused) as refusal:
         await jobs.enqueue("JOB-what", "x", key=KEY)
     assert refusal.value.code == "kind"
     with pytest.raises(emq.ServerRefused) as refusal:
-        await jobs.enqueue(5, key=KEY)  # type: ignore[call-overload]
+        await jobs.enqueue(emq.mint("JOB"), 5, key=KEY)  # type: ignore[call-overload]
     assert refusal.value.code == "payload"
     with pytest.raises(emq.ServerRefused) as refusal:
         await jobs.lanes.enqueue(A, "JOB-what", "x", key=KEY)

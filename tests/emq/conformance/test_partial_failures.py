@@ -27,11 +27,11 @@ async def test_enqueue_interrupted_by_an_acl_error_succeeds_on_resend(
     (id,) = ids(1)
     async with await login(own_real_server, "-zadd") as restricted:
         with pytest.raises(emq.ServerRefused) as refusal:
-            await emq.Jobs(restricted, queue).enqueue(id, b"x")
+            await emq.Queue(restricted, queue).enqueue(id, b"x")
         assert refusal.value.code == "NOPERM"
 
     async with await emq.connect(own_real_server.url) as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         verdict = await jobs.enqueue(id, b"x")
 
         # A "duplicate" verdict here would mean a lost job.
@@ -66,11 +66,11 @@ async def test_claim_refused_by_an_acl_loses_no_job(
         await emq.connect(own_real_server.url) as conn,
         await login(own_real_server, without) as restricted,
     ):
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         await jobs.enqueue_many([(id, b"x") for id in ids(5)])
 
         with pytest.raises(emq.ServerRefused):
-            await emq.Jobs(restricted, queue).claim_batch(3)
+            await emq.Queue(restricted, queue).claim_batch(3)
 
         counts = await jobs.counts()
         assert counts.pending + counts.active == 5
@@ -105,7 +105,7 @@ async def test_completion_leaves_no_record_that_it_may_not_expire(
         assert await restricted.command("KEYS", Keyspace(queue).base + "job:*") == []
 
 
-async def test_corrupt_lane_limit_loses_no_job(conn: emq.Connector, jobs: emq.Jobs, keys: Keyspace) -> None:
+async def test_corrupt_lane_limit_loses_no_job(conn: emq.Connector, jobs: emq.Queue, keys: Keyspace) -> None:
     # EchoMQ's reprocess leaves a grouped job in pending instead of its lane.
     five = ids(5)
     await jobs.enqueue_many([(id, b"x") for id in five])
@@ -120,7 +120,7 @@ async def test_corrupt_lane_limit_loses_no_job(conn: emq.Connector, jobs: emq.Jo
 
 
 async def test_completion_result_matches_its_effect_despite_a_corrupt_lane_limit(
-    conn: emq.Connector, jobs: emq.Jobs, make: Maker
+    conn: emq.Connector, jobs: emq.Queue, make: Maker
 ) -> None:
     claim = await make.lane_active(GROUP)
     await make.in_lane(GROUP, ring=False)
@@ -134,7 +134,7 @@ async def test_completion_result_matches_its_effect_despite_a_corrupt_lane_limit
 
 @pytest.mark.parametrize("verb", ["promote", "reap"])
 async def test_corrupt_lane_does_not_block_promote_or_reap_for_other_jobs(
-    conn: emq.Connector, jobs: emq.Jobs, make: Maker, verb: str
+    conn: emq.Connector, jobs: emq.Queue, make: Maker, verb: str
 ) -> None:
     held = [await make.active() for _ in range(3)]
     source = make.keys.active
@@ -167,7 +167,7 @@ async def test_queue_can_be_paused_when_the_server_is_out_of_memory(
 
 
 async def test_undecodable_group_does_not_affect_the_other_jobs_in_a_claim(
-    conn: emq.Connector, jobs: emq.Jobs, keys: Keyspace
+    conn: emq.Connector, jobs: emq.Queue, keys: Keyspace
 ) -> None:
     five = ids(5)
     await jobs.enqueue_many([(id, b"x") for id in five])
@@ -178,7 +178,7 @@ async def test_undecodable_group_does_not_affect_the_other_jobs_in_a_claim(
     assert claimed >= set(five) - {five[2]}
 
 
-Step = Callable[[emq.Jobs, emq.Claim], Awaitable[object]]
+Step = Callable[[emq.Queue, emq.Claim], Awaitable[object]]
 
 STEPS: dict[str, Step] = {
     "complete": lambda jobs, claim: jobs.complete(claim.id, claim.token),
@@ -219,7 +219,7 @@ async def test_no_operation_interrupted_by_an_acl_error_orphans_a_job(
         claim = await arrange_job(conn, make, step)
 
         with contextlib.suppress(emq.EmqError):
-            await STEPS[step](emq.Jobs(restricted, queue), claim)
+            await STEPS[step](emq.Queue(restricted, queue), claim)
 
         # A job that has a row must be in some set.
         k = make.keys
@@ -244,7 +244,7 @@ async def test_no_operation_interrupted_by_an_acl_error_orphans_a_job(
     [("attempts", "9" * 400), ("attempts", "9" * 16), ("uncounted", "x"), ("uncounted", "9" * 400)],
 )
 async def test_corrupt_counter_does_not_affect_the_other_jobs_in_a_claim(
-    conn: emq.Connector, jobs: emq.Jobs, keys: Keyspace, field: str, value: str
+    conn: emq.Connector, jobs: emq.Queue, keys: Keyspace, field: str, value: str
 ) -> None:
     five = ids(5)
     await jobs.enqueue_many([(id, b"x") for id in five])
@@ -257,7 +257,7 @@ async def test_corrupt_counter_does_not_affect_the_other_jobs_in_a_claim(
 
 @pytest.mark.parametrize("broken", ["gactive", "ring", "glimit", "paused"])
 async def test_completion_succeeds_despite_corrupt_lane_bookkeeping(
-    conn: emq.Connector, jobs: emq.Jobs, make: Maker, broken: str
+    conn: emq.Connector, jobs: emq.Queue, make: Maker, broken: str
 ) -> None:
     claim = await make.lane_active(GROUP)
     await make.in_lane(GROUP, ring=False)

@@ -14,7 +14,7 @@ from tests.support.waiting import until
 
 
 async def test_reap_requeues_an_expired_lease_counts_it_and_wakes_a_worker(
-    jobs: emq.Jobs, make: Maker
+    jobs: emq.Queue, make: Maker
 ) -> None:
     claim, held = await make.lapsed(), await make.active()
     await make.clear_wake_tokens()
@@ -31,7 +31,7 @@ async def test_reap_requeues_an_expired_lease_counts_it_and_wakes_a_worker(
     assert await jobs.reap() == 0
 
 
-async def test_reap_counts_every_expired_lease(jobs: emq.Jobs, make: Maker) -> None:
+async def test_reap_counts_every_expired_lease(jobs: emq.Queue, make: Maker) -> None:
     claim = await make.reaped()
     await jobs.claim()
     await make.expire_lease(claim.id)
@@ -40,7 +40,7 @@ async def test_reap_counts_every_expired_lease(jobs: emq.Jobs, make: Maker) -> N
     assert await make.field(claim.id, "lapses") == b"2"
 
 
-async def test_lease_expires_by_the_server_clock(jobs: emq.Jobs, make: Maker) -> None:
+async def test_lease_expires_by_the_server_clock(jobs: emq.Queue, make: Maker) -> None:
     claim = await make.active(lease_ms=1)
 
     await until(jobs.reap)
@@ -50,7 +50,7 @@ async def test_lease_expires_by_the_server_clock(jobs: emq.Jobs, make: Maker) ->
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("limit", "moved"), [(1, 1), (7, 7), (700, 700), (5_000, 1_100)])
-async def test_reap_respects_its_limit(jobs: emq.Jobs, make: Maker, limit: int, moved: int) -> None:
+async def test_reap_respects_its_limit(jobs: emq.Queue, make: Maker, limit: int, moved: int) -> None:
     many = ids(1_100)
     await jobs.enqueue_many([(id, b"") for id in many])
     await jobs.claim_batch(1_100)
@@ -61,7 +61,7 @@ async def test_reap_respects_its_limit(jobs: emq.Jobs, make: Maker, limit: int, 
     assert await jobs.pending_size() == moved
 
 
-async def test_scheduled_jobs_are_promoted_when_due_and_not_before(jobs: emq.Jobs, make: Maker) -> None:
+async def test_scheduled_jobs_are_promoted_when_due_and_not_before(jobs: emq.Queue, make: Maker) -> None:
     due, later = ids(2)
     await jobs.enqueue_at(due, b"x", 1)
     await jobs.enqueue_in(later, b"x", 60_000)
@@ -76,7 +76,7 @@ async def test_scheduled_jobs_are_promoted_when_due_and_not_before(jobs: emq.Job
 
 
 @pytest.mark.slow
-async def test_thousands_of_jobs_are_promoted_in_chunks(jobs: emq.Jobs, make: Maker) -> None:
+async def test_thousands_of_jobs_are_promoted_in_chunks(jobs: emq.Queue, make: Maker) -> None:
     many = ids(1_100)
     for id in many[:3]:
         await jobs.enqueue_at(id, b"x", 1)
@@ -90,7 +90,7 @@ async def test_thousands_of_jobs_are_promoted_in_chunks(jobs: emq.Jobs, make: Ma
 
 @pytest.mark.parametrize("verb", ["reap", "promote"])
 async def test_reap_and_promote_drop_and_count_ids_without_a_row(
-    jobs: emq.Jobs, make: Maker, verb: str
+    jobs: emq.Queue, make: Maker, verb: str
 ) -> None:
     source = make.keys.active if verb == "reap" else make.keys.schedule
     claim = await make.lapsed() if verb == "reap" else await make.scheduled()
@@ -107,7 +107,7 @@ async def test_reap_and_promote_drop_and_count_ids_without_a_row(
 
 @pytest.mark.parametrize("state", ["scheduled", "dead", "reaped"])
 async def test_reap_ignores_a_settled_job_that_another_client_put_back_into_active(
-    jobs: emq.Jobs, make: Maker, state: str
+    jobs: emq.Queue, make: Maker, state: str
 ) -> None:
     # An EchoMQ worker can extend a job's lease after the job was settled or reaped.
     claim: emq.Claim = await getattr(make, state)()
@@ -157,7 +157,7 @@ async def test_reap_scripts_take_a_limit_of_up_to_1000_and_report_what_they_did(
 
 @pytest.mark.parametrize("verb", ["reap", "promote"])
 async def test_pending_key_of_the_wrong_type_is_refused_before_a_job_is_moved(
-    jobs: emq.Jobs, make: Maker, verb: str
+    jobs: emq.Queue, make: Maker, verb: str
 ) -> None:
     source = make.keys.active if verb == "reap" else make.keys.schedule
     claim = await make.lapsed() if verb == "reap" else await make.scheduled()
@@ -172,7 +172,7 @@ async def test_pending_key_of_the_wrong_type_is_refused_before_a_job_is_moved(
     assert await make.members(source) == [claim.id]
 
 
-async def test_concurrent_reapers_move_each_job_once(jobs: emq.Jobs, make: Maker) -> None:
+async def test_concurrent_reapers_move_each_job_once(jobs: emq.Queue, make: Maker) -> None:
     many = ids(400)
     await jobs.enqueue_many([(id, b"") for id in many])
     await jobs.claim_batch(400)
@@ -184,7 +184,7 @@ async def test_concurrent_reapers_move_each_job_once(jobs: emq.Jobs, make: Maker
     assert {await make.field(id, "lapses") for id in many[::40]} == {b"1"}
 
 
-async def test_promote_reports_when_the_next_job_is_due(jobs: emq.Jobs, make: Maker) -> None:
+async def test_promote_reports_when_the_next_job_is_due(jobs: emq.Queue, make: Maker) -> None:
     assert await jobs.promote_and_look() == (0, None)
 
     await jobs.enqueue_in(emq.mint("JOB"), b"", 3_600_000)
@@ -201,14 +201,14 @@ async def test_promote_reports_when_the_next_job_is_due(jobs: emq.Jobs, make: Ma
     assert (await jobs.promote_and_look(2))[0] == 1
 
 
-async def test_promote_caps_the_reported_wait_at_one_day(jobs: emq.Jobs) -> None:
+async def test_promote_caps_the_reported_wait_at_one_day(jobs: emq.Queue) -> None:
     await jobs.enqueue_at(emq.mint("JOB"), b"", 10**14)
 
     assert await jobs.promote_and_look() == (0, 86_400_000)
 
 
 async def test_scheduling_wakes_a_worker_only_if_the_job_is_the_next_one_due(
-    conn: emq.Connector, queue: str, jobs: emq.Jobs, make: Maker
+    conn: emq.Connector, queue: str, jobs: emq.Queue, make: Maker
 ) -> None:
     lanes, group = emq.Lanes(conn, queue), emq.group("PLR", 1)
     one, two = await make.active(), await make.active()

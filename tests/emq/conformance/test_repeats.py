@@ -59,7 +59,7 @@ async def test_registering_a_repeat_again_keeps_its_schedule_and_updates_its_pay
     assert [repeat.cron for repeat in await repeats.browse()] == [""]
 
 
-async def test_concurrent_fire_calls_create_one_job(repeats: Repeats, clock: Clock, jobs: emq.Jobs) -> None:
+async def test_concurrent_fire_calls_create_one_job(repeats: Repeats, clock: Clock, jobs: emq.Queue) -> None:
     await repeats.every("sweep", 100, "broom")
     assert await repeats.fire() == 0
     clock.ms += 130
@@ -74,7 +74,7 @@ async def test_concurrent_fire_calls_create_one_job(repeats: Repeats, clock: Clo
     assert [repeat.next_ms for repeat in await repeats.browse()] == [1_200]
 
 
-async def test_missed_occurrences_create_one_job(repeats: Repeats, clock: Clock, jobs: emq.Jobs) -> None:
+async def test_missed_occurrences_create_one_job(repeats: Repeats, clock: Clock, jobs: emq.Queue) -> None:
     await repeats.every("sweep", 100, "")
     clock.ms += 12_345
 
@@ -84,7 +84,7 @@ async def test_missed_occurrences_create_one_job(repeats: Repeats, clock: Clock,
     assert [repeat.next_ms for repeat in await repeats.browse()] == [13_400]
 
 
-async def test_repeat_enqueues_its_jobs_in_its_lane(repeats: Repeats, clock: Clock, jobs: emq.Jobs) -> None:
+async def test_repeat_enqueues_its_jobs_in_its_lane(repeats: Repeats, clock: Clock, jobs: emq.Queue) -> None:
     await repeats.every("sweep", 100, "broom", group=A)
     clock.ms += 100
     await repeats.fire()
@@ -99,7 +99,7 @@ async def test_repeat_enqueues_its_jobs_in_its_lane(repeats: Repeats, clock: Clo
 
 
 async def test_cancelled_repeat_no_longer_fires(
-    repeats: Repeats, clock: Clock, jobs: emq.Jobs, keys: Keyspace
+    repeats: Repeats, clock: Clock, jobs: emq.Queue, keys: Keyspace
 ) -> None:
     await repeats.every("sweep", 100, "")
     await repeats.every("broken off", 100, "")
@@ -133,7 +133,7 @@ async def test_cancelled_repeat_no_longer_fires(
 async def test_corrupt_repeat_is_logged_once_and_does_not_affect_the_others(
     repeats: Repeats,
     clock: Clock,
-    jobs: emq.Jobs,
+    jobs: emq.Queue,
     keys: Keyspace,
     caplog: pytest.LogCaptureFixture,
     odd: tuple[str, ...],
@@ -156,7 +156,7 @@ async def test_corrupt_repeat_is_logged_once_and_does_not_affect_the_others(
     assert "sweep" in [repeat.name for repeat in await repeats.browse()]
 
 
-async def test_stored_repeats_are_readable_by_echomq(jobs: emq.Jobs) -> None:
+async def test_stored_repeats_are_readable_by_echomq(jobs: emq.Queue) -> None:
     await jobs.repeats.cron("sweep", "0 9 * * *", "broom")
     await jobs.repeats.cron("digest", "0 9 * * *", "news")
     await jobs.repeats.every("sweep", 60_000, "broom")
@@ -165,7 +165,7 @@ async def test_stored_repeats_are_readable_by_echomq(jobs: emq.Jobs) -> None:
     assert await ignored_keys(jobs.conn, jobs.name) == {"cron", "wake:emq"}
 
 
-async def test_promote_reports_when_the_next_repeat_is_due(jobs: emq.Jobs, make: Maker) -> None:
+async def test_promote_reports_when_the_next_repeat_is_due(jobs: emq.Queue, make: Maker) -> None:
     assert await jobs.promote_and_look() == (0, None)
     await jobs.enqueue_in(emq.mint("JOB"), "", 80_000_000)
     await jobs.repeats.every("sweep", 60_000, "")

@@ -15,7 +15,7 @@ from tests.emq.lanes.consistency import keys_of
 COMPLETED = emq.Settlement.COMPLETED
 
 
-async def test_completed_job_is_removed_from_every_set_and_counted(jobs: emq.Jobs, make: Maker) -> None:
+async def test_completed_job_is_removed_from_every_set_and_counted(jobs: emq.Queue, make: Maker) -> None:
     claim = await make.active()
 
     await jobs.complete(claim.id, claim.token)
@@ -24,7 +24,7 @@ async def test_completed_job_is_removed_from_every_set_and_counted(jobs: emq.Job
     assert await jobs.counts() == Counts(0, 0, 0, 0, completed=1)
 
 
-async def test_settling_a_completed_job_raises_gone(jobs: emq.Jobs, make: Maker) -> None:
+async def test_settling_a_completed_job_raises_gone(jobs: emq.Queue, make: Maker) -> None:
     claim = await make.gone()
 
     with pytest.raises(emq.Gone, match=claim.id):
@@ -35,14 +35,14 @@ async def test_settling_a_completed_job_raises_gone(jobs: emq.Jobs, make: Maker)
     assert (await jobs.counts()).completed == 1
 
 
-async def test_a_late_completion_does_not_bring_back_a_deleted_queue(jobs: emq.Jobs, make: Maker) -> None:
+async def test_a_late_completion_does_not_bring_back_a_deleted_queue(jobs: emq.Queue, make: Maker) -> None:
     assert await jobs.complete_many([(emq.mint("JOB"), 1)]) == [emq.Settlement.GONE]
 
     assert await keys_of(make.conn, jobs.name) == []
 
 
 @pytest.mark.core
-async def test_stale_token_cannot_settle_a_job(jobs: emq.Jobs, make: Maker) -> None:
+async def test_stale_token_cannot_settle_a_job(jobs: emq.Queue, make: Maker) -> None:
     claim = await make.stale()
 
     for settling in (jobs.complete(claim.id, claim.token), jobs.retry(claim.id, claim.token)):
@@ -53,7 +53,7 @@ async def test_stale_token_cannot_settle_a_job(jobs: emq.Jobs, make: Maker) -> N
     assert await make.field(claim.id, "last_error") is None
 
 
-async def test_holder_can_still_settle_a_reaped_job_that_is_pending(jobs: emq.Jobs, make: Maker) -> None:
+async def test_holder_can_still_settle_a_reaped_job_that_is_pending(jobs: emq.Queue, make: Maker) -> None:
     one = await make.reaped()
     await jobs.complete(one.id, one.token)
     assert await jobs.counts() == Counts(0, 0, 0, 0, completed=1)
@@ -66,7 +66,7 @@ async def test_holder_can_still_settle_a_reaped_job_that_is_pending(jobs: emq.Jo
 @pytest.mark.parametrize("settled_by", ["emq", "echomq"])
 @pytest.mark.parametrize("state", ["scheduled", "dead"])
 async def test_settling_a_scheduled_or_dead_job_raises_stale(
-    jobs: emq.Jobs, make: Maker, state: str, settled_by: str
+    jobs: emq.Queue, make: Maker, state: str, settled_by: str
 ) -> None:
     claim: emq.Claim = await getattr(make, state)()
     if settled_by == "echomq":  # which does not record that the token was used
@@ -81,7 +81,7 @@ async def test_settling_a_scheduled_or_dead_job_raises_stale(
     assert await make.field(claim.id, "state") == state.encode()
 
 
-async def test_a_job_that_was_never_claimed_cannot_be_settled(jobs: emq.Jobs, make: Maker) -> None:
+async def test_a_job_that_was_never_claimed_cannot_be_settled(jobs: emq.Queue, make: Maker) -> None:
     id = await make.waiting()
 
     for settling in (jobs.complete(id, 0), jobs.retry(id, 0)):
@@ -92,7 +92,7 @@ async def test_a_job_that_was_never_claimed_cannot_be_settled(jobs: emq.Jobs, ma
 
 
 async def test_retry_schedules_the_job_stores_its_error_and_advances_the_token(
-    jobs: emq.Jobs, make: Maker
+    jobs: emq.Queue, make: Maker
 ) -> None:
     claim = await make.active()
     before = await make.server_ms()
@@ -108,7 +108,7 @@ async def test_retry_schedules_the_job_stores_its_error_and_advances_the_token(
     assert await jobs.claim() == emq.Claim(claim.id, claim.payload, 2)
 
 
-async def test_retry_wakes_a_worker_only_if_the_job_is_the_next_one_due(jobs: emq.Jobs, make: Maker) -> None:
+async def test_retry_wakes_a_worker_only_if_the_job_is_the_next_one_due(jobs: emq.Queue, make: Maker) -> None:
     await jobs.enqueue_in(emq.mint("JOB"), b"", 30_000)
     claim = await make.active()
     await make.clear_wake_tokens()
@@ -123,7 +123,7 @@ async def test_retry_wakes_a_worker_only_if_the_job_is_the_next_one_due(jobs: em
 
 
 async def test_job_is_dead_lettered_after_its_last_attempt_and_not_before(
-    jobs: emq.Jobs, make: Maker
+    jobs: emq.Queue, make: Maker
 ) -> None:
     claim = await make.active()
     assert await jobs.retry(claim.id, claim.token, delay_ms=0, max_attempts=2, error="one") == "scheduled"
@@ -139,7 +139,7 @@ async def test_job_is_dead_lettered_after_its_last_attempt_and_not_before(
     assert await jobs.counts() == Counts(0, 0, 0, 1, failed=1)
 
 
-async def test_retry_truncates_and_sanitizes_the_error_text(jobs: emq.Jobs, make: Maker) -> None:
+async def test_retry_truncates_and_sanitizes_the_error_text(jobs: emq.Queue, make: Maker) -> None:
     claim = await make.active()
 
     await jobs.retry(claim.id, claim.token, error="\ud800" + "x" * 5_000)
@@ -154,7 +154,7 @@ async def test_retry_truncates_and_sanitizes_the_error_text(jobs: emq.Jobs, make
     ("delay_ms", "max_attempts"), [(-1, 5), (1.5, 5), (True, 5), (5, 0), (5, -1), (10**15, 5)]
 )
 async def test_retry_rejects_out_of_range_numbers(
-    jobs: emq.Jobs, make: Maker, delay_ms: int, max_attempts: int
+    jobs: emq.Queue, make: Maker, delay_ms: int, max_attempts: int
 ) -> None:
     claim = await make.active()
 
@@ -192,7 +192,7 @@ async def test_complete_script_rejects_a_malformed_lifetime(make: Maker) -> None
 
 @sends_nothing
 @pytest.mark.parametrize("id", ["", "x", "JOB0KHTOWnGLu-", "JOB0KHTOWnGLuA\n"])
-async def test_malformed_id_is_rejected_before_it_is_used_in_a_key(jobs: emq.Jobs, id: str) -> None:
+async def test_malformed_id_is_rejected_before_it_is_used_in_a_key(jobs: emq.Queue, id: str) -> None:
     for settling in (
         jobs.complete(id, 1),
         jobs.retry(id, 1),
@@ -205,14 +205,14 @@ async def test_malformed_id_is_rejected_before_it_is_used_in_a_key(jobs: emq.Job
 
 @sends_nothing
 @pytest.mark.parametrize("token", ["1", 1.0, None, True])
-async def test_non_integer_token_is_rejected(jobs: emq.Jobs, make: Maker, token: int) -> None:
+async def test_non_integer_token_is_rejected(jobs: emq.Queue, make: Maker, token: int) -> None:
     claim = await make.active()
 
     with pytest.raises(MalformedArgument):
         await jobs.complete(claim.id, token)
 
 
-async def test_complete_many_returns_an_outcome_per_job_in_input_order(jobs: emq.Jobs, make: Maker) -> None:
+async def test_complete_many_returns_an_outcome_per_job_in_input_order(jobs: emq.Queue, make: Maker) -> None:
     gone, dead, scheduled, stale = (
         await make.gone(), await make.dead(), await make.scheduled(), await make.stale(),
     )  # fmt: skip
@@ -237,7 +237,9 @@ async def test_complete_many_returns_an_outcome_per_job_in_input_order(jobs: emq
     ]  # fmt: skip
 
 
-async def test_server_error_on_one_completion_does_not_affect_the_others(jobs: emq.Jobs, make: Maker) -> None:
+async def test_server_error_on_one_completion_does_not_affect_the_others(
+    jobs: emq.Queue, make: Maker
+) -> None:
     broken, fine = ids(1)[0], await make.active()
     await make.conn.command("SET", make.keys.job(broken), "not a row")
 
@@ -247,12 +249,12 @@ async def test_server_error_on_one_completion_does_not_affect_the_others(jobs: e
 
 
 @sends_nothing
-async def test_complete_many_rejects_an_empty_batch(jobs: emq.Jobs) -> None:
+async def test_complete_many_rejects_an_empty_batch(jobs: emq.Queue) -> None:
     with pytest.raises(emq.EmptyPipeline):
         await jobs.complete_many([])
 
 
-async def test_batch_methods_accept_claim_objects(jobs: emq.Jobs, make: Maker) -> None:
+async def test_batch_methods_accept_claim_objects(jobs: emq.Queue, make: Maker) -> None:
     claim = await make.active()
 
     assert await jobs.extend_locks([claim], 60_000) == []
@@ -261,7 +263,7 @@ async def test_batch_methods_accept_claim_objects(jobs: emq.Jobs, make: Maker) -
         await jobs.complete_many([7])  # type: ignore[list-item]
 
 
-async def test_stale_error_names_the_job_once(jobs: emq.Jobs, make: Maker) -> None:
+async def test_stale_error_names_the_job_once(jobs: emq.Queue, make: Maker) -> None:
     claim = await make.active()
 
     with pytest.raises(emq.Stale) as stale:

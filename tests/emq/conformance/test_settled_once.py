@@ -13,7 +13,7 @@ from tests.support.waiting import running, until
 
 @pytest.mark.parametrize("verb", ["complete", "retry"])
 async def test_settling_again_after_a_retry_and_promotion_raises_stale(
-    conn: emq.Connector, jobs: emq.Jobs, make: Maker, verb: str
+    conn: emq.Connector, jobs: emq.Queue, make: Maker, verb: str
 ) -> None:
     claim = await make.active()
     await jobs.retry(claim.id, claim.token, delay_ms=0)
@@ -26,7 +26,7 @@ async def test_settling_again_after_a_retry_and_promotion_raises_stale(
 
 async def test_retry_without_delay_runs_again_at_once(conn: emq.Connector, queue: str) -> None:
     # A retry without delay leaves a wake token (docs/contributing/emq/keys.md).
-    jobs, again = emq.Jobs(conn, queue), asyncio.Event()
+    jobs, again = emq.Queue(conn, queue), asyncio.Event()
 
     async def each(job: emq.HeldJob) -> None:
         if job.attempt == 1:

@@ -17,7 +17,7 @@ from tests.support.waiting import running, until
 
 
 async def test_one_worker_serves_both_lanes_and_pending(
-    conn: emq.Connector, lanes: emq.Lanes, jobs: emq.Jobs
+    conn: emq.Connector, lanes: emq.Lanes, jobs: emq.Queue
 ) -> None:
     expected = dict.fromkeys(await fill(lanes, A, 5), A) | dict.fromkeys(await fill(lanes, B, 5), B)
     flat = ids(5)
@@ -38,7 +38,7 @@ async def test_one_worker_serves_both_lanes_and_pending(
     "where", ["new lane", "flat", "promoted lane", "resumed lane", "freed lane", "EchoMQ's lane"]
 )
 async def test_idle_worker_wakes_for_new_work_from_any_source(
-    conn: emq.Connector, lanes: emq.Lanes, jobs: emq.Jobs, make: Maker, where: str
+    conn: emq.Connector, lanes: emq.Lanes, jobs: emq.Queue, make: Maker, where: str
 ) -> None:
     seen = asyncio.Event()
 

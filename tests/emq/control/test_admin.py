@@ -98,7 +98,7 @@ async def test_ages_reports_the_age_of_the_oldest_job_in_each_state(
     def minted(ago_ms: int) -> str:
         return encode("JOB", (now - ago_ms - 1_704_067_200_000) << 22)
 
-    await emq.Jobs(make.conn, lanes.name).enqueue_many([(minted(60_000), b""), (minted(3_600_000), b"")])
+    await emq.Queue(make.conn, lanes.name).enqueue_many([(minted(60_000), b""), (minted(3_600_000), b"")])
     await lanes.enqueue_many([(A, minted(10_000), b""), (B, minted(7_200_000), b"")])
     await lanes.enqueue_at(A, minted(5_000), b"", now - 2_000)
 
@@ -143,7 +143,7 @@ async def test_drain_removes_only_the_requested_waiting_jobs(
 ) -> None:
     # More pending jobs than one step removes.
     made = await in_every_state(make, lanes)
-    await emq.Jobs(make.conn, lanes.name).enqueue_many([(id, b"") for id in ids(250)])
+    await emq.Queue(make.conn, lanes.name).enqueue_many([(id, b"") for id in ids(250)])
     await fill(lanes, B, 1)
     await admin.add_log(made["pending"], "a line")
 
@@ -212,7 +212,7 @@ async def test_obliterate_deletes_every_key_of_the_queue_and_no_others(
     for key in ("flow:outbox", f"{row}:logs", "metrics:completed:data"):
         await make.conn.command("RPUSH", base + key, "x")
     await make.conn.command("ZADD", base + "repeat", 1, "x")
-    neighbour = emq.Jobs(make.conn, lanes.name + "x")
+    neighbour = emq.Queue(make.conn, lanes.name + "x")
     await neighbour.enqueue(emq.mint("JOB"), b"")
 
     await admin.pause()

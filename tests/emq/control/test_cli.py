@@ -217,7 +217,9 @@ async def test_control_characters_in_job_data_are_escaped_in_terminal_output(
     emq_: Run, made: Maker, queue: str
 ) -> None:
     doomed = await made.active()
-    await emq.Jobs(made.conn, queue).retry(doomed.id, doomed.token, delay_ms=0, max_attempts=1, error=HOSTILE)
+    await emq.Queue(made.conn, queue).retry(
+        doomed.id, doomed.token, delay_ms=0, max_attempts=1, error=HOSTILE
+    )
     job = await made.waiting(HOSTILE.encode())
 
     for words in (["peek"], ["job", job], ["job", doomed.id], ["dead"]):
@@ -230,7 +232,7 @@ async def test_control_characters_in_job_data_are_escaped_in_terminal_output(
         assert any(HOSTILE in str(value) for value in values), "a program reads what was written"
 
 
-async def test_server_address_is_printed_to_stderr(emq_: Run, jobs: emq.Jobs, valkey_url: str) -> None:
+async def test_server_address_is_printed_to_stderr(emq_: Run, jobs: emq.Queue, valkey_url: str) -> None:
     await jobs.enqueue(emq.mint("JOB"), "")
     done = await emq_("pause")
     assert done.stderr == f"emq: on {valkey_url.partition('?')[0]}\n"

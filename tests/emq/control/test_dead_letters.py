@@ -137,7 +137,7 @@ async def test_requeued_job_respects_the_limit_and_pause_of_its_lane(
 
 
 async def test_requeued_job_without_a_lane_returns_to_pending(
-    jobs: emq.Jobs, letters: DeadLetters, make: Maker
+    jobs: emq.Queue, letters: DeadLetters, make: Maker
 ) -> None:
     claim = await make.dead()
     await make.clear_wake_tokens()

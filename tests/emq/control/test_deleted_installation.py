@@ -62,7 +62,7 @@ def install(site: Path) -> Path:
     "fault", ["deleted", pytest.param("no file descriptors", marks=pytest.mark.thorough)]
 )
 async def test_a_worker_that_can_read_no_file_retries_delays_and_renews(
-    work: Work, jobs: emq.Jobs, queue: str, tmp_path: Path, fault: str
+    work: Work, jobs: emq.Queue, queue: str, tmp_path: Path, fault: str
 ) -> None:
     async def result_of(payload: str) -> bytes:
         await jobs.enqueue(id := emq.mint("JOB"), payload)

@@ -102,7 +102,7 @@ def test_decoding_returns_none_for_a_message_that_is_not_an_event(data: bytes) -
 
 
 async def test_worker_publishes_an_event_for_each_outcome(
-    conn: emq.Connector, lanes: emq.Lanes, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, lanes: emq.Lanes, jobs: emq.Queue, queue: str
 ) -> None:
     done, later, again, hopeless = await enqueued(jobs, 4)
 
@@ -127,7 +127,7 @@ async def test_worker_publishes_an_event_for_each_outcome(
 
 
 async def test_stopping_worker_publishes_the_event_of_its_last_job(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
 
@@ -162,7 +162,7 @@ async def test_no_event_is_published_for_a_job_removed_while_running(
 
 
 async def test_worker_publishes_only_if_events_are_on_and_there_is_a_listener(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
+    conn: emq.Connector, jobs: emq.Queue, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     published: list[object] = []
 
@@ -195,7 +195,7 @@ async def test_worker_publishes_only_if_events_are_on_and_there_is_a_listener(
 
 
 async def test_update_progress_publishes_an_event_only_for_an_existing_job(
-    conn: emq.Connector, admin: Admin, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, admin: Admin, jobs: emq.Queue, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
     async with listening(conn, queue) as listener:

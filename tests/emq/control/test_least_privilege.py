@@ -84,7 +84,7 @@ async def test_no_feature_is_refused_under_the_guide_s_account(own_real_server, 
         for line in COMMANDS.format(**ids).split(";"):
             await asyncio.to_thread(run_here, line.split(), "", 0)
         for *_, call in COROUTINES:
-            jobs = emq.Jobs(conn, "cm")
+            jobs = emq.Queue(conn, "cm")
             # Most of these calls name a job that does not exist, and a few expect a fake connector.
             with contextlib.suppress(emq.EmqError, AttributeError):
                 await call(jobs, jobs.admin)

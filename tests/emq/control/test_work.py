@@ -25,7 +25,7 @@ from tests.support.proxy import FaultProxy
 
 
 @pytest.mark.slow
-async def test_until_empty_leaves_jobs_that_are_due_later(work: Work, jobs: emq.Jobs, queue: str) -> None:
+async def test_until_empty_leaves_jobs_that_are_due_later(work: Work, jobs: emq.Queue, queue: str) -> None:
     await jobs.enqueue_many([(id, f"letter {n}") for n, (id, _) in enumerate(pairs(3))])
     await jobs.enqueue_in(*pairs(1)[0], delay_ms=600_000)
 
@@ -41,7 +41,7 @@ async def test_until_empty_leaves_jobs_that_are_due_later(work: Work, jobs: emq.
 @pytest.mark.thorough
 @pytest.mark.slow
 async def test_until_empty_processes_jobs_that_handlers_enqueue_in_other_queues(
-    work: Work, jobs: emq.Jobs, queue: str
+    work: Work, jobs: emq.Queue, queue: str
 ) -> None:
     other = f"{queue}.other"
     await jobs.enqueue(emq.mint("JOB"), f"!{other} {queue} {other}")
@@ -59,7 +59,7 @@ async def test_until_empty_processes_jobs_that_handlers_enqueue_in_other_queues(
 @pytest.mark.slow
 @pytest.mark.parametrize("handler", ["letters:hang_in_thread", "letters:ignore_cancellation"])
 async def test_until_empty_exits_although_a_timed_out_handler_never_returns(
-    work: Work, jobs: emq.Jobs, handler: str
+    work: Work, jobs: emq.Queue, handler: str
 ) -> None:
     await jobs.enqueue_many(pairs(1))
     code, _, _ = await work(handler, "--until-empty", "--timeout", "0.1", "--attempts", "1", "--grace", "0")
@@ -69,7 +69,7 @@ async def test_until_empty_exits_although_a_timed_out_handler_never_returns(
 
 @pytest.mark.thorough
 @pytest.mark.slow
-async def test_process_forked_by_a_handler_exits_on_its_first_signal(work: Work, jobs: emq.Jobs) -> None:
+async def test_process_forked_by_a_handler_exits_on_its_first_signal(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many(pairs(1))
     code, lines, _ = await work("letters:compute", "--until-empty")
 
@@ -78,7 +78,7 @@ async def test_process_forked_by_a_handler_exits_on_its_first_signal(work: Work,
 
 @pytest.mark.thorough
 @pytest.mark.slow
-async def test_batch_calls_the_handler_with_lists(work: Work, jobs: emq.Jobs) -> None:
+async def test_batch_calls_the_handler_with_lists(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many(pairs(3))
     code, lines, _ = await work("letters:count", "--until-empty", "--batch", "2")
 
@@ -100,7 +100,7 @@ async def test_job_that_exhausts_its_attempts_is_dead_lettered(
 
 @pytest.mark.thorough
 @pytest.mark.slow
-async def test_middleware_runs_outermost_first_and_the_log_level_applies(work: Work, jobs: emq.Jobs) -> None:
+async def test_middleware_runs_outermost_first_and_the_log_level_applies(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue(emq.mint("JOB"), "it")
     middleware = ("--middleware", "letters:outer", "--middleware", "letters:inner")
     code, lines, log = await work("letters:send", "--until-empty", *middleware, "--log-level", "WARNING")
@@ -129,7 +129,7 @@ async def test_the_lifespan_is_entered_once_and_shared_by_all_queues(
 
 @pytest.mark.thorough
 @pytest.mark.slow
-async def test_a_failed_startup_claims_nothing(work: Work, jobs: emq.Jobs) -> None:
+async def test_a_failed_startup_claims_nothing(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many(pairs(1))
     (work.folder / "broken").touch()
     code, lines, log = await work("letters:send", "--lifespan", "letters:lifespan")
@@ -139,7 +139,7 @@ async def test_a_failed_startup_claims_nothing(work: Work, jobs: emq.Jobs) -> No
     assert log.endswith("emq: the lifespan failed during startup: ConnectionRefusedError: no database\n")
 
 
-async def test_a_failed_shutdown_is_logged_and_exits_with_code_1(work: Work, jobs: emq.Jobs) -> None:
+async def test_a_failed_shutdown_is_logged_and_exits_with_code_1(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue(emq.mint("JOB"), "it")
     running = await work.start("letters:send", "--lifespan", "letters:lifespan")
     assert [await running.line() for _ in range(2)] == [f"startup {running.process.pid}", "sent it"]
@@ -161,7 +161,7 @@ async def test_signal_interrupts_worker_startup(work: Work) -> None:
 
 
 @pytest.mark.slow
-async def test_a_signal_lets_a_running_job_finish(work: Work, jobs: emq.Jobs) -> None:
+async def test_a_signal_lets_a_running_job_finish(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start("letters:wait_for_file", "--grace", "60")
     assert await running.line() == "begun"
@@ -176,7 +176,7 @@ async def test_a_signal_lets_a_running_job_finish(work: Work, jobs: emq.Jobs) ->
 
 @pytest.mark.thorough
 @pytest.mark.slow
-async def test_a_shutdown_says_how_long_it_waits_for_running_jobs(work: Work, jobs: emq.Jobs) -> None:
+async def test_a_shutdown_says_how_long_it_waits_for_running_jobs(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start("letters:wait_for_file", "--grace", "0.5")
     assert await running.line() == "begun"
@@ -187,7 +187,7 @@ async def test_a_shutdown_says_how_long_it_waits_for_running_jobs(work: Work, jo
 
 
 @pytest.mark.slow
-async def test_a_job_that_outlasts_the_grace_period_is_released(work: Work, jobs: emq.Jobs) -> None:
+async def test_a_job_that_outlasts_the_grace_period_is_released(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start("letters:hang", "--grace", "0", "--attempts", "1", "--rerun-interrupted")
     assert await running.line() == "begun"
@@ -200,7 +200,7 @@ async def test_a_job_that_outlasts_the_grace_period_is_released(work: Work, jobs
 @pytest.mark.thorough
 @pytest.mark.slow
 @pytest.mark.parametrize("handler", ["letters:hang", "letters:block"])
-async def test_a_second_signal_exits_at_once(work: Work, jobs: emq.Jobs, handler: str) -> None:
+async def test_a_second_signal_exits_at_once(work: Work, jobs: emq.Queue, handler: str) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start(handler, "--grace", "600")
     assert await running.line() == "begun"
@@ -213,7 +213,7 @@ async def test_a_second_signal_exits_at_once(work: Work, jobs: emq.Jobs, handler
 
 @pytest.mark.thorough
 @pytest.mark.slow
-async def test_a_handler_that_blocks_the_loop_does_not_prevent_the_exit(work: Work, jobs: emq.Jobs) -> None:
+async def test_a_handler_that_blocks_the_loop_does_not_prevent_the_exit(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start("letters:block", "--grace", "0")
     assert await running.line() == "begun"
@@ -226,7 +226,7 @@ async def test_a_handler_that_blocks_the_loop_does_not_prevent_the_exit(work: Wo
 
 @pytest.mark.thorough
 @pytest.mark.slow
-async def test_work_waits_for_an_unavailable_server(work: Work, valkey_url: str, jobs: emq.Jobs) -> None:
+async def test_work_waits_for_an_unavailable_server(work: Work, valkey_url: str, jobs: emq.Queue) -> None:
     await jobs.enqueue(emq.mint("JOB"), "a letter")
     async with FaultProxy(valkey_url) as proxy:
         await proxy.stop()

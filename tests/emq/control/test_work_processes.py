@@ -31,7 +31,7 @@ async def started(running: Running, jobs: int = 0, processes: int = 1) -> list[i
 
 
 @pytest.mark.thorough
-async def test_signal_sent_to_every_process_causes_one_graceful_shutdown(work: Work, jobs: emq.Jobs) -> None:
+async def test_signal_sent_to_every_process_causes_one_graceful_shutdown(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many(pairs(2))
     flags = ("--processes", "2", "--concurrency", "1", "--grace", "60", "--json", *LIFESPAN)
     running = await work.start("letters:wait_for_file", *flags)
@@ -49,7 +49,7 @@ async def test_signal_sent_to_every_process_causes_one_graceful_shutdown(work: W
 
 @pytest.mark.thorough
 async def test_a_crashed_process_is_restarted_with_backoff_until_it_starts(
-    work: Work, jobs: emq.Jobs
+    work: Work, jobs: emq.Queue
 ) -> None:
     running = await work.start("letters:send", "--processes", "1", *LIFESPAN)
     (pid,) = await started(running)
@@ -70,7 +70,7 @@ async def test_a_crashed_process_is_restarted_with_backoff_until_it_starts(
 
 
 @pytest.mark.thorough
-async def test_killing_the_supervisor_kills_busy_and_idle_processes(work: Work, jobs: emq.Jobs) -> None:
+async def test_killing_the_supervisor_kills_busy_and_idle_processes(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start("letters:block", "--processes", "2", *LIFESPAN)
     pids = await started(running, jobs=1, processes=2)
@@ -81,7 +81,7 @@ async def test_killing_the_supervisor_kills_busy_and_idle_processes(work: Work, 
 
 
 @pytest.mark.thorough
-async def test_a_second_signal_ends_all_processes_at_once(work: Work, jobs: emq.Jobs) -> None:
+async def test_a_second_signal_ends_all_processes_at_once(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start("letters:hang", "--processes", "1", "--grace", "600", *LIFESPAN)
     (pid,) = await started(running, jobs=1)
@@ -93,7 +93,7 @@ async def test_a_second_signal_ends_all_processes_at_once(work: Work, jobs: emq.
 
 
 @pytest.mark.thorough
-async def test_a_frozen_process_is_killed_after_the_shutdown_deadline(work: Work, jobs: emq.Jobs) -> None:
+async def test_a_frozen_process_is_killed_after_the_shutdown_deadline(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start("letters:freeze", "--processes", "1", "--grace", "0")
     assert await running.line() == "begun"
@@ -104,7 +104,7 @@ async def test_a_frozen_process_is_killed_after_the_shutdown_deadline(work: Work
     assert "killed by signal 9" in log
 
 
-async def test_until_empty_adds_up_the_counts_of_all_processes(work: Work, jobs: emq.Jobs) -> None:
+async def test_until_empty_adds_up_the_counts_of_all_processes(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many([(id, "it") for id, _ in pairs(50)])
     code, lines, _ = await work("letters:send", "--processes", "2", "--until-empty", "--json")
 
@@ -112,7 +112,7 @@ async def test_until_empty_adds_up_the_counts_of_all_processes(work: Work, jobs:
 
 
 @pytest.mark.thorough
-async def test_until_empty_fails_if_a_process_crashed(work: Work, jobs: emq.Jobs) -> None:
+async def test_until_empty_fails_if_a_process_crashed(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many(pairs(1))
     code, _, log = await work("letters:crash", "--processes", "1", "--until-empty")
 

@@ -39,7 +39,7 @@ class Maker:
     def __init__(self, conn: emq.Connector, queue: str) -> None:
         self.conn = conn
         self.keys = Keyspace(queue)
-        self.jobs = emq.Jobs(conn, queue)
+        self.jobs = emq.Queue(conn, queue)
 
     async def waiting(self, payload: bytes = b"x") -> str:
         id = emq.mint("JOB")
@@ -143,7 +143,7 @@ class Maker:
 async def exercise_job_methods(url: str, queue: str) -> None:
     """Call every basic job method once, on a new connector."""
     async with await emq.connect(url) as conn:
-        jobs, admin = emq.Jobs(conn, queue), conn.queue(queue).admin
+        jobs, admin = emq.Queue(conn, queue), conn.queue(queue).admin
         one, two, three = ids(3)
         assert await jobs.enqueue_many([(one, b"1"), (two, b"2")]) == [emq.ENQUEUED] * 2
         assert await jobs.enqueue_in(three, b"3", 0) is emq.ENQUEUED
@@ -182,7 +182,7 @@ async def exercise_admin_methods(url: str, queue: str) -> None:
         first_event = asyncio.create_task(_first_event(conn, queue, ready))
         burst = [(a, one, b""), (a, two, b""), (b, three, b""), ("nobody", four, b"")]
         assert as_strings(await lanes.enqueue_many(burst)) == ["enqueued"] * 3 + ["refused:kind"]
-        assert await emq.Jobs(conn, queue).enqueue(four, b"") is emq.ENQUEUED
+        assert await emq.Queue(conn, queue).enqueue(four, b"") is emq.ENQUEUED
         assert await lanes.enqueue_in(b, later, b"", 0) is emq.ENQUEUED
         await lanes.weight(a, 2)
         await lanes.rate(a, 9)

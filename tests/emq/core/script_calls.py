@@ -33,7 +33,7 @@ ID = "JOB0KHTOWnGLuA"
 GROUP = "PRT0KHTxoFhxxo"
 FLOW = emq.Flow((ID, b""), [("JOB0KHTOWnGLuB", b"")])
 NEVER = datetime(2030, 1, 1, tzinfo=UTC)
-Call = Callable[[emq.Jobs, Admin], Awaitable[Any]]
+Call = Callable[[emq.Queue, Admin], Awaitable[Any]]
 
 
 @dataclass
@@ -115,7 +115,7 @@ class Recorder:
         return [self.reply] * len(frames)
 
 
-async def fire(jobs: emq.Jobs) -> None:
+async def fire(jobs: emq.Queue) -> None:
     """Fire a repeat that is due."""
     keys, recorder = Keyspace("cm"), cast(Recorder, jobs._conn)
     recorder.there = {
@@ -126,14 +126,14 @@ async def fire(jobs: emq.Jobs) -> None:
     await Repeats(jobs._conn, "cm", clock=lambda: 5).fire()
 
 
-async def deliver(jobs: emq.Jobs, outbox: str) -> None:
+async def deliver(jobs: emq.Queue, outbox: str) -> None:
     """Deliver one signal from an outbox."""
     cast(Recorder, jobs._conn).outboxes[outbox] = f"cm\0{ID}\0{ID}\0{5}".encode()
     await jobs.flows.deliver()
 
 
 @contextlib.contextmanager
-def recording_only(jobs: emq.Jobs, verb: str) -> Iterator[None]:
+def recording_only(jobs: emq.Queue, verb: str) -> Iterator[None]:
     """Record the calls of one script, for a method that runs several."""
     sent = cast(Recorder, jobs._conn).sent
     before = len(sent)
@@ -141,12 +141,12 @@ def recording_only(jobs: emq.Jobs, verb: str) -> Iterator[None]:
     sent[before:] = [call for call in sent[before:] if call[0] == verb]
 
 
-async def link(jobs: emq.Jobs) -> None:
+async def link(jobs: emq.Queue) -> None:
     with recording_only(jobs, "flow_link"):
         await jobs.flows.enqueue(emq.Flow((ID, b""), [emq.Child(("JOB0KHTOWnGLuB", b""), queue="other")]))
 
 
-async def recount(jobs: emq.Jobs, verb: str) -> None:
+async def recount(jobs: emq.Queue, verb: str) -> None:
     with recording_only(jobs, verb):
         await jobs.lanes.recount()
 

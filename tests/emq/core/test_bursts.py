@@ -133,7 +133,7 @@ async def test_batch_methods_limit_their_unanswered_script_calls(
     valkey_url: str, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async with await emq.connect(valkey_url, wire=4) as conn:
-        jobs, lanes = emq.Jobs(conn, queue), emq.Lanes(conn, queue)
+        jobs, lanes = emq.Queue(conn, queue), emq.Lanes(conn, queue)
         burst = [(id, b"x") for id in emq.mint_many("JOB", 3_000)]
         for name in ("enqueue", "lane_enqueue", "extend_locks", "complete", "claim"):
             await conn.command("SCRIPT", "LOAD", script(name).text)
@@ -154,7 +154,7 @@ async def test_batch_methods_limit_their_unanswered_script_calls(
         assert set(await jobs.complete_many(held)) == {emq.Settlement.COMPLETED}
         await lanes.enqueue_many([(GROUP, id, body) for id, body in burst])
         for chunk in (2, 1):
-            await emq.Jobs(conn, queue, chunk=chunk).enqueue_many(burst[:6])
+            await emq.Queue(conn, queue, chunk=chunk).enqueue_many(burst[:6])
 
     # At most two calls are unanswered at a time, or one if the calls are slow. Calls of one item have no limit.
     assert [limit for expected, limit in exchanges if expected > 2] == [2, 1, 2, 2, 2, None]
@@ -166,7 +166,7 @@ async def test_burst_with_one_large_and_many_small_payloads_arrives_intact(
     valkey_url: str, queue: str
 ) -> None:
     async with await emq.connect(valkey_url) as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         payloads = [b"z" * (3 << 20), *(b"%d" % n for n in range(3_000))]
 
         assert set(await jobs.enqueue_many([(emq.mint("JOB"), payload) for payload in payloads])) == {

@@ -28,7 +28,7 @@ Send = Callable[[emq.Connector, str, int, Burst], Awaitable[list[Any]]]
 
 
 async def enqueue(conn: emq.Connector, queue: str, chunk: int, burst: Burst) -> list[Any]:
-    return list(await emq.Jobs(conn, queue, chunk=chunk).enqueue_many(burst))
+    return list(await emq.Queue(conn, queue, chunk=chunk).enqueue_many(burst))
 
 
 async def lane_enqueue(conn: emq.Connector, queue: str, chunk: int, burst: Burst) -> list[Any]:
@@ -38,7 +38,7 @@ async def lane_enqueue(conn: emq.Connector, queue: str, chunk: int, burst: Burst
 
 async def complete(conn: emq.Connector, queue: str, chunk: int, burst: Burst) -> list[Any]:
     tokens = [(id, len(payload) % 3) for id, payload in burst]
-    return list(await emq.Jobs(conn, queue, chunk=chunk).complete_many(tokens))
+    return list(await emq.Queue(conn, queue, chunk=chunk).complete_many(tokens))
 
 
 SENDS: list[Send] = [enqueue, lane_enqueue, complete]
@@ -133,7 +133,7 @@ async def test_out_of_memory_server_refuses_only_the_new_items_of_a_chunk(
     async with await emq.connect(own_real_server.url) as conn:
         known, burst = pairs(8), []
         for part in ("alone", "together"):
-            jobs = emq.Jobs(conn, f"{queue}.{part}")
+            jobs = emq.Queue(conn, f"{queue}.{part}")
             await jobs.enqueue_many(known)
             await jobs.claim_batch(4, lease_ms=FAR)
         own_real_server.command("CONFIG", "SET", "maxmemory-policy", "noeviction")
@@ -143,7 +143,7 @@ async def test_out_of_memory_server_refuses_only_the_new_items_of_a_chunk(
         reference = await enqueue(conn, queue + ".alone", 1, burst)
         verdicts = await enqueue(conn, queue + ".together", 5, burst)
         settled = [
-            await emq.Jobs(conn, f"{queue}.{part}", chunk=chunk).complete_many([(id, 1) for id, _ in burst])
+            await emq.Queue(conn, f"{queue}.{part}", chunk=chunk).complete_many([(id, 1) for id, _ in burst])
             for part, chunk in (("alone", 1), ("together", 5))
         ]
 
@@ -184,7 +184,7 @@ async def test_acl_error_on_one_job_log_does_not_affect_the_rest_of_the_chunk(
         settled = []
         for part, chunk in (("alone", 1), ("together", 200)):
             # The user may not access the third job's log.
-            keys, jobs = Keyspace(f"{queue}.{part}"), emq.Jobs(conn, f"{queue}.{part}")
+            keys, jobs = Keyspace(f"{queue}.{part}"), emq.Queue(conn, f"{queue}.{part}")
             held = ids(5)
             await jobs.enqueue_many([(id, b"") for id in held])
             await jobs.claim_batch(5)
@@ -197,7 +197,7 @@ async def test_acl_error_on_one_job_log_does_not_affect_the_rest_of_the_chunk(
             url = own_real_server.url + "&username=w&password=p"
             async with await emq.connect(url) as restricted:
                 burst = [(id, 1) for id in (*held, held[0])]
-                settled.append(await emq.Jobs(restricted, jobs.name, chunk=chunk).complete_many(burst))
+                settled.append(await emq.Queue(restricted, jobs.name, chunk=chunk).complete_many(burst))
             assert await jobs.counts() == Counts(pending=0, active=1, scheduled=0, dead=0, completed=4)
 
         assert as_strings(settled[1]) == ["completed"] * 2 + ["refused:NOPERM"] + ["completed"] * 2 + ["gone"]
@@ -222,7 +222,7 @@ async def test_disconnect_between_chunks_keeps_the_verdicts_already_read(server_
     burst.insert(2, ("nonsense", b""))
     async with FaultProxy(server_url) as proxy, await emq.connect(proxy.url) as conn:
         await enqueue(conn, queue, 5, pairs(2))
-        landed_before = await emq.Jobs(conn, queue).pending_size()
+        landed_before = await emq.Queue(conn, queue).pending_size()
 
         proxy.cut_after_commands(2, deliver=True)
         with pytest.raises(emq.Uncertain) as uncertain:
@@ -233,7 +233,7 @@ async def test_disconnect_between_chunks_keeps_the_verdicts_already_read(server_
         assert len(uncertain.value.verdicts) == 21
         assert known.count("enqueued") in (0, 5, 10)
         assert known.count("refused:kind") == 1
-        assert await emq.Jobs(conn, queue).pending_size() == landed_before + 10
+        assert await emq.Queue(conn, queue).pending_size() == landed_before + 10
 
         # Resending the burst enqueues the rest.
         again = as_strings(await enqueue(conn, queue, 5, burst))
@@ -255,7 +255,7 @@ async def test_large_payloads_are_split_into_smaller_chunks(
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:
         await enqueue(conn, queue, CHUNK, pairs(2))
-        assert len(await emq.Jobs(conn, queue).claim_batch(2)) == 2
+        assert len(await emq.Queue(conn, queue).claim_batch(2)) == 2
         before = own_real_server.calls()["evalsha"]
         sizes = [CHUNK_BYTES // 2] * 4 + [CHUNK_BYTES * 2] + [1] * 100
         items = [(id, b"y" * size) for id, size in zip(ids(len(sizes)), sizes, strict=True)]
@@ -263,7 +263,7 @@ async def test_large_payloads_are_split_into_smaller_chunks(
         _, *verdicts = await enqueue(conn, queue, CHUNK, [("never sent", b""), *items])
 
         assert verdicts == [emq.ENQUEUED] * len(items)
-        claims = await emq.Jobs(conn, queue).claim_batch(len(items))
+        claims = await emq.Queue(conn, queue).claim_batch(len(items))
         assert [len(claim.payload) for claim in claims] == sizes
         assert own_real_server.calls()["evalsha"] - before == 2 + 1 + 1 + 1
 
@@ -271,7 +271,7 @@ async def test_large_payloads_are_split_into_smaller_chunks(
 @pytest.mark.parametrize("chunk", [0, -1, 1_001, True, "9"])
 def test_invalid_chunk_size_is_rejected(conn: emq.Connector, chunk: Any) -> None:
     with pytest.raises(MalformedArgument):
-        emq.Jobs(conn, "cm", chunk=chunk)
+        emq.Queue(conn, "cm", chunk=chunk)
 
 
 @pytest.mark.parametrize("case", ["all new", "repeated id", "member without a row", "jobs are pending"])

@@ -76,7 +76,7 @@ async def test_burst_waits_for_a_slot_migration_and_reaches_the_new_node(cluster
     slot = slot_of(Keyspace(queue).pending)
     source, target = cluster.primaries[0], cluster.primaries[1]
     async with await emq.connect(cluster.url) as conn:
-        jobs, make = emq.Jobs(conn, queue), Maker(conn, queue)
+        jobs, make = emq.Queue(conn, queue), Maker(conn, queue)
         old = ids(5)
         await jobs.enqueue_many([(id, b"x") for id in old])
         claim = await jobs.claim()
@@ -114,7 +114,7 @@ async def test_connector_follows_a_queue_to_its_new_node(cluster: TestCluster) -
     slot = slot_of(Keyspace(queue).pending)
     source, target = cluster.primaries[2], cluster.primaries[0]
     async with await emq.connect(cluster.url) as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         await jobs.enqueue(emq.mint("JOB"), b"x")
 
         target.command("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id)
@@ -135,7 +135,7 @@ async def test_unassigned_slot_refuses_items_as_transient_until_it_is_reassigned
     slot = slot_of(Keyspace(queue).pending)
     owner = cluster.primaries[0]
     async with await emq.connect(cluster.url) as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         await jobs.enqueue(emq.mint("JOB"), b"x")
         owner.command("CLUSTER", "DELSLOTS", slot)
 
@@ -169,7 +169,7 @@ async def test_connector_follows_a_failover(disposable_cluster: TestCluster) -> 
     primary, spare = cluster.primaries[1], cluster.spare
     cluster.follow(spare, primary)
     async with await emq.connect(cluster.url) as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         one, two, three = ids(3)
         await jobs.enqueue(one, b"x")
 

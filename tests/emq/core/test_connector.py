@@ -30,7 +30,7 @@ async def test_block_pop_outlasts_the_socket_timeout(server_url: str, queue: str
             await asyncio.sleep(0.1)
         assert not waiting.done()
 
-        await emq.Jobs(conn, queue).enqueue(emq.mint("JOB"), b"")
+        await emq.Queue(conn, queue).enqueue(emq.mint("JOB"), b"")
 
         assert await asyncio.wait_for(waiting, 60) == b"1"
 
@@ -64,7 +64,7 @@ async def test_forty_blocked_pops_do_not_stop_other_calls(conn: emq.Connector, q
     keys = Keyspace(queue)
     waiting = [asyncio.create_task(conn.block_pop(keys.wake, 60.0)) for _ in range(40)]
 
-    assert await emq.Jobs(conn, queue).enqueue(emq.mint("JOB"), b"") is emq.ENQUEUED
+    assert await emq.Queue(conn, queue).enqueue(emq.mint("JOB"), b"") is emq.ENQUEUED
 
     for task in waiting:
         task.cancel()
@@ -73,7 +73,7 @@ async def test_forty_blocked_pops_do_not_stop_other_calls(conn: emq.Connector, q
 
 async def test_calls_beyond_the_pool_size_wait_for_a_free_connection(valkey_url: str, queue: str) -> None:
     async with await emq.connect(valkey_url + "&max_connections=2") as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         bursts = [pairs(5) for _ in range(50)]
 
         verdicts = await asyncio.gather(*(jobs.enqueue_many(burst) for burst in bursts))
@@ -86,7 +86,7 @@ async def test_a_closed_connector_sends_nothing(conn: emq.Connector, queue: str)
     await conn.close()
 
     with pytest.raises(Closed):
-        await emq.Jobs(conn, queue).enqueue(emq.mint("JOB"), b"")
+        await emq.Queue(conn, queue).enqueue(emq.mint("JOB"), b"")
     with pytest.raises(emq.NotSent):
         await conn.block_pop("x", 1)
 
@@ -132,7 +132,7 @@ def test_connectors_in_separate_threads_are_independent(valkey_url: str, queue: 
 
     async def work(number: int) -> None:
         async with await emq.connect(valkey_url) as conn:
-            jobs = emq.Jobs(conn, f"{queue}.{number}")
+            jobs = emq.Queue(conn, f"{queue}.{number}")
             burst = pairs(200)
             for _ in range(3):
                 outcomes.append((await jobs.enqueue_many(burst)).count(emq.ENQUEUED))
@@ -154,7 +154,7 @@ def test_using_a_connector_on_another_event_loop_raises_a_clear_error(valkey_url
     with asyncio.Runner() as runner:
         conn = runner.run(emq.connect(valkey_url))
 
-        for work in (emq.Jobs(conn, queue).enqueue(emq.mint("JOB"), b""), conn.close()):
+        for work in (emq.Queue(conn, queue).enqueue(emq.mint("JOB"), b""), conn.close()):
             with pytest.raises(emq.EmqError, match=r"call emq\.connect on this one"):
                 asyncio.run(work)
 
@@ -179,7 +179,7 @@ async def test_building_queue_objects_opens_no_socket(
 
     with monkeypatch.context() as patch:
         patch.setattr(socket.socket, "__init__", lambda *args, **_: opened.append(args))
-        emq.Jobs(conn, "cm"), conn.queue("cm").admin, script("enqueue")
+        emq.Queue(conn, "cm"), conn.queue("cm").admin, script("enqueue")
 
     assert opened == []
     assert asyncio.all_tasks() == tasks  # nothing was started that could connect later

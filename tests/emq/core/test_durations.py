@@ -99,7 +99,7 @@ async def test_a_timedelta_has_the_same_effect_on_the_server_as_its_milliseconds
 
         await jobs.retry(claims[0].id, claims[0].token, delay_ms=5 * minute)
         await jobs.delay(claims[1].id, claims[1].token, delay_ms=6 * minute)
-        _, debounced = await jobs.enqueue("", key="debounced", debounce_ms=7 * minute)
+        _, debounced = await jobs.enqueue(emq.mint("JOB"), "", key="debounced", debounce_ms=7 * minute)
         assert [await minutes(keys.schedule, id) for id in (claims[0].id, claims[1].id, debounced)] == [
             5,
             6,
@@ -123,5 +123,3 @@ async def test_time_limits_accept_a_timedelta(jobs):
         await jobs.result(id, within_s=moment)
     assert (await jobs.admin.throughput(moment)).completed == 0
     assert await jobs.conn.block_pop(emq.Keyspace(jobs.name).base + "empty", moment) is None
-    async with await emq.lease_node(jobs.conn, MINUTE, minter=(minter := emq.Minter())) as lease:
-        assert emq.parse(minter.mint("JOB")).node == lease.number

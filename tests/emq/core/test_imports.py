@@ -10,7 +10,7 @@ import pytest
 
 import emq
 
-LAZY_MODULES = ["embedded.server", "queue.admin", "queue.dead_letters", "queue.metrics", "queue.views"]
+LAZY_MODULES = ["embedded.server", "queue.admin", "queue.dead_letters", "queue.views"]
 
 
 def run(program: str) -> str:

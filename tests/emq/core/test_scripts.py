@@ -151,7 +151,7 @@ async def test_method_sends_the_keys_and_arguments_in_the_script_header(
     owner, method = name.split(".")
     group = GROUP if owner == "Lanes" else ""
 
-    jobs = emq.Jobs(recorder, "cm")
+    jobs = emq.Queue(recorder, "cm")
     await call(jobs, jobs.admin)
 
     ((ran, sent_keys, sent_args),) = recorder.sent

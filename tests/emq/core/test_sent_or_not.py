@@ -28,14 +28,14 @@ async def proxy(server_url: str) -> AsyncIterator[FaultProxy]:
 async def proxied_conn(proxy: FaultProxy) -> AsyncIterator[emq.Connector]:
     """A connector through the proxy, with one warm connection and loaded scripts."""
     async with await emq.connect(proxy.url) as conn:
-        await emq.Jobs(conn, "warm").enqueue(emq.mint("JOB"), b"")
+        await emq.Queue(conn, "warm").enqueue(emq.mint("JOB"), b"")
         yield conn
 
 
 async def test_disconnect_before_any_command_raises_uncertain_with_no_verdicts(
     proxy: FaultProxy, proxied_conn: emq.Connector, queue: str
 ) -> None:
-    jobs, burst = emq.Jobs(proxied_conn, queue), pairs(20)
+    jobs, burst = emq.Queue(proxied_conn, queue), pairs(20)
 
     proxy.cut_before_first_byte()
     with pytest.raises(emq.Uncertain, match="retry with the same ids") as uncertain:
@@ -51,7 +51,7 @@ async def test_disconnect_mid_burst_keeps_the_verdicts_read_and_a_resend_complet
     proxy: FaultProxy, proxied_conn: emq.Connector, queue: str
 ) -> None:
     # One item is invalid, so it is never sent.
-    jobs, burst = emq.Jobs(proxied_conn, queue, chunk=1), pairs(20)
+    jobs, burst = emq.Queue(proxied_conn, queue, chunk=1), pairs(20)
     burst.insert(2, ("nonsense", b""))
 
     proxy.cut_after_commands(7, deliver=True)
@@ -76,7 +76,7 @@ async def test_disconnect_mid_burst_keeps_the_verdicts_read_and_a_resend_complet
 async def test_resend_after_lost_replies_returns_duplicates(
     proxy: FaultProxy, proxied_conn: emq.Connector, queue: str
 ) -> None:
-    jobs, burst = emq.Jobs(proxied_conn, queue), pairs(20)
+    jobs, burst = emq.Queue(proxied_conn, queue), pairs(20)
 
     proxy.swallow_replies()
     with pytest.raises(emq.Uncertain) as uncertain:
@@ -90,7 +90,7 @@ async def test_resend_after_lost_replies_returns_duplicates(
 async def test_disconnect_during_complete_many_keeps_the_outcomes_read(
     proxy: FaultProxy, proxied_conn: emq.Connector, queue: str
 ) -> None:
-    jobs = emq.Jobs(proxied_conn, queue, chunk=1)
+    jobs = emq.Queue(proxied_conn, queue, chunk=1)
     await jobs.enqueue_many(pairs(10))
     held = [(claim.id, claim.token) for claim in await jobs.claim_batch(10)]
     await jobs.complete_many(held[:1])
@@ -107,7 +107,7 @@ async def test_disconnect_during_complete_many_keeps_the_outcomes_read(
 async def test_claim_with_a_lost_reply_is_not_repeated_and_its_jobs_are_reaped(
     proxy: FaultProxy, proxied_conn: emq.Connector, queue: str
 ) -> None:
-    jobs = emq.Jobs(proxied_conn, queue)
+    jobs = emq.Queue(proxied_conn, queue)
     await jobs.enqueue_many(pairs(3))
     assert len(await jobs.claim_batch(1)) == 1
 
@@ -124,7 +124,7 @@ async def test_claim_with_a_lost_reply_is_not_repeated_and_its_jobs_are_reaped(
 async def test_unreachable_server_raises_not_sent(
     proxy: FaultProxy, proxied_conn: emq.Connector, queue: str
 ) -> None:
-    jobs, burst = emq.Jobs(proxied_conn, queue), pairs(5)
+    jobs, burst = emq.Queue(proxied_conn, queue), pairs(5)
     await proxy.stop()
 
     for _ in range(3):
@@ -137,7 +137,7 @@ async def test_connection_closed_while_idle_is_replaced_silently(
     own_server: ServerProcess, queue: str
 ) -> None:
     async with await emq.connect(own_server.url) as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         for _ in range(3):
             own_server.restart()
             assert await jobs.enqueue(emq.mint("JOB"), b"") is emq.ENQUEUED
@@ -148,7 +148,7 @@ async def test_unresponsive_server_raises_uncertain_and_the_connection_is_droppe
     own_real_server: ServerProcess, queue: str
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:
-        jobs, burst = emq.Jobs(conn, queue), pairs(5)
+        jobs, burst = emq.Queue(conn, queue), pairs(5)
         await jobs.enqueue_many(burst[:2])
 
         own_real_server.pause()
@@ -194,7 +194,7 @@ async def test_a_cancelled_call_drops_its_connection_and_the_next_reads_its_own_
 
 @pytest.mark.slow
 async def test_cancelled_calls_leave_no_stale_reply_on_a_connection(conn: emq.Connector, queue: str) -> None:
-    jobs = emq.Jobs(conn, queue)
+    jobs = emq.Queue(conn, queue)
     for turn in range(60):
         call = asyncio.create_task(jobs.enqueue_many(pairs(50)))
         await asyncio.sleep(0.0001 * (turn % 20))

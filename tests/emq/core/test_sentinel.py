@@ -39,7 +39,7 @@ async def test_the_master_is_found_and_found_again_after_a_failover(
 ) -> None:
     await exercise_job_methods(watched.url, queue)
     async with await emq.connect(watched.url) as conn:
-        jobs = emq.Jobs(conn, queue + ".2")
+        jobs = emq.Queue(conn, queue + ".2")
         old, new = ids(2)
         assert await jobs.enqueue(old, b"x") is emq.ENQUEUED
         row = Keyspace(queue + ".2").job(old)

@@ -29,20 +29,20 @@ async def test_a_large_claim_takes_as_many_jobs_as_asked_in_the_fewest_calls(
 
 
 async def test_a_large_claim_returns_its_first_jobs_if_a_later_call_fails(
-    valkey_url: str, jobs: emq.Jobs
+    valkey_url: str, jobs: emq.Queue
 ) -> None:
     await jobs.enqueue_many(burst := pairs(201))
     await load_scripts(valkey_url)
     async with FaultProxy(valkey_url) as proxy, emq.connect(proxy.url) as conn:
         proxy.cut_after_commands(1, deliver=True, match=script("claim").sha)
 
-        claims = await emq.Jobs(conn, jobs.name).claim_batch(201)
+        claims = await emq.Queue(conn, jobs.name).claim_batch(201)
 
     assert [(claim.id, claim.payload) for claim in claims] == burst[:200]
 
 
 @pytest.mark.parametrize("max_bytes", [200, 201])
-async def test_max_bytes_applies_to_all_the_calls_of_a_claim(jobs: emq.Jobs, max_bytes: int) -> None:
+async def test_max_bytes_applies_to_all_the_calls_of_a_claim(jobs: emq.Queue, max_bytes: int) -> None:
     await jobs.enqueue_many([(id, b"x") for id in ids(205)])
     with pytest.raises(emq.MalformedArgument, match="max_bytes"):
         await jobs.lanes.claim_any_and_look(205, max_bytes=0)
@@ -53,7 +53,7 @@ async def test_max_bytes_applies_to_all_the_calls_of_a_claim(jobs: emq.Jobs, max
 
 
 @pytest.mark.slow
-async def test_reap_counts_dropped_entries_towards_its_limit(jobs: emq.Jobs, make: Maker) -> None:
+async def test_reap_counts_dropped_entries_towards_its_limit(jobs: emq.Queue, make: Maker) -> None:
     await jobs.enqueue_many(pairs(1_200))
     expired = [*ids(10), *(claim.id for claim in await jobs.claim_batch(1_200))]  # the first ten have no job
     await make.conn.command("ZADD", make.keys.active, *(word for pair in enumerate(expired) for word in pair))
@@ -63,7 +63,7 @@ async def test_reap_counts_dropped_entries_towards_its_limit(jobs: emq.Jobs, mak
 
 @pytest.mark.parametrize("count", [2, EXTEND_SLICE + 1])
 async def test_leases_that_are_resent_around_a_corrupt_job_share_one_deadline(
-    jobs: emq.Jobs, make: Maker, monkeypatch: pytest.MonkeyPatch, count: int
+    jobs: emq.Queue, make: Maker, monkeypatch: pytest.MonkeyPatch, count: int
 ) -> None:
     await jobs.enqueue_many(pairs(count))
     first, *others = await jobs.claim_batch(count)
@@ -79,7 +79,7 @@ async def test_leases_that_are_resent_around_a_corrupt_job_share_one_deadline(
 
 
 async def test_an_extension_that_has_begun_is_never_reported_as_not_sent(
-    jobs: emq.Jobs, make: Maker, monkeypatch: pytest.MonkeyPatch
+    jobs: emq.Queue, make: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     live, (corrupt,) = await make.active(), ids(1)
     await make.conn.command("SET", make.keys.job(corrupt), "x")
@@ -90,7 +90,7 @@ async def test_an_extension_that_has_begun_is_never_reported_as_not_sent(
 
 
 async def test_a_server_with_native_commands_gets_more_leases_in_each_call(
-    jobs: emq.Jobs, monkeypatch: pytest.MonkeyPatch
+    jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(emq.Connector, "look_for_native", AsyncMock(return_value=True))
     monkeypatch.setattr(emq.Connector, "flush", flush := AsyncMock(return_value=[[]]))

@@ -67,7 +67,7 @@ async def declared_keys() -> set[tuple[str, tuple[str, ...]]]:
     await budgets.close()
     for _, _, reply, call in COROUTINES:
         recorder.reply = reply
-        queue = emq.Jobs(recorder, "cm")
+        queue = emq.Queue(recorder, "cm")
         await call(queue, queue.admin)
     return {(name, tuple(key.partition("}:")[2] for key in keys)) for name, keys, _ in recorder.sent}
 

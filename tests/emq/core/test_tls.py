@@ -55,7 +55,7 @@ async def test_large_burst_arrives_intact_over_tls(tls: tuple[str, Path], queue:
     url, certificate = tls
     async with await emq.connect(f"{url}?ssl_ca_certs={certificate}") as conn:
         burst = [(emq.mint("JOB"), b"x" * 1_000) for _ in range(3_000)]
-        assert await emq.Jobs(conn, queue).enqueue_many(burst) == [emq.ENQUEUED] * 3_000
+        assert await emq.Queue(conn, queue).enqueue_many(burst) == [emq.ENQUEUED] * 3_000
 
 
 async def test_untrusted_certificate_is_refused_unless_verification_is_off(

@@ -12,7 +12,7 @@ import django
 import pytest
 
 from tests.support import releases
-from tests.support.releases import NEW, OLD, VERSION_0_9, Release
+from tests.support.releases import NEW, OLD, Release
 
 pytestmark = pytest.mark.slow
 
@@ -180,18 +180,13 @@ def test_a_script_that_starts_the_worker_itself_is_never_run_again(
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("old", [OLD, VERSION_0_9], ids=lambda release: release.version)
 @pytest.mark.parametrize("is_rollback", [False, True], ids=["upgrade", "rollback"])
-def test_a_supervisor_starts_the_other_releases_process(
-    project: Project, old: Release, is_rollback: bool
-) -> None:
-    releases.require(old)
-    supervisor, process = (NEW, old) if is_rollback else (old, NEW)
+def test_a_supervisor_starts_the_other_releases_process(project: Project, is_rollback: bool) -> None:
+    releases.require(OLD)
+    supervisor, process = (NEW, OLD) if is_rollback else (OLD, NEW)
 
     # The supervisor has imported its own emq, and its processes import the first one on its path.
     project.work(f"sys.path.insert(0, {str(process.root)!r})", release=supervisor)
 
     assert Path(project.seen[0]["emq"]).parents[1] == process.root
-    # In 0.9.0, a supervisor does not pass manage.py on to its processes, and a process does not run it.
-    set_ups, runs = ([None], 1) if old == VERSION_0_9 else (["done"], 3)
-    assert (project.set_ups, project.runs, project.warnings) == (set_ups, runs, [])
+    assert (project.set_ups, project.runs, project.warnings) == (["done"], 3, [])

@@ -27,13 +27,12 @@ def test_a_calm_page_says_what_it_saw():
     "status",
     [
         Status.of([scene()]),
-        Status.of([scene(worker(reports_health=False), worker(pid=2), recent=FINISHED)]),
         Status.of([scene(worker(), recent=FINISHED), scene(worker(), due=3, queue="b")]),
         Status.of([scene(worker(), recent=FINISHED), scene(due=3, is_leased=True, queue="b")]),
         Status.of([scene(worker(), recent=FINISHED, paused=True)]),
         replace(Status.of([scene(worker(), recent=FINISHED)]), is_complete=False),
     ],
-    ids=["no worker", "0.6.0", "nothing has finished", "no heartbeat", "a notice", "an unreadable queue"],
+    ids=["no worker", "nothing has finished", "no heartbeat", "a notice", "an unreadable queue"],
 )
 def test_missing_evidence_is_no_problem_and_no_proof_of_health(status):
     assert (status.problems, "All is well" in status.summary) == ([], False)

@@ -33,8 +33,8 @@ class RandomWalk:
         self._keys = Keyspace(queue)
         # Keep completed ids only while the walk may reuse them. Older records would disturb tests that count keys.
         self._emq = module_of(conn)
-        self.jobs = self._emq.Jobs(conn, queue, remember_ms=20_000)
-        self._elsewhere = self._emq.Jobs(conn, queue + ".b", remember_ms=20_000)
+        self.jobs = self._emq.Queue(conn, queue, remember_ms=20_000)
+        self._elsewhere = self._emq.Queue(conn, queue + ".b", remember_ms=20_000)
         self.lanes = self.jobs.lanes
         self.admin, self.letters = conn.queue(queue).admin, conn.queue(queue).dead_letters
         self._groups = [*groups(6), *(emq.group("PRI", priority) for priority in (2, 1, -1, -2))]

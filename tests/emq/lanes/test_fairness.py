@@ -56,7 +56,7 @@ async def test_flood_of_100k_jobs_delays_later_lanes_by_only_one_turn(
 
 
 async def test_pending_and_lanes_do_not_starve_each_other(real: emq.Connector, queue: str) -> None:
-    lanes, jobs = emq.Lanes(real, queue), emq.Jobs(real, queue)
+    lanes, jobs = emq.Lanes(real, queue), emq.Queue(real, queue)
     await jobs.enqueue_many([(emq.mint("JOB"), b"x") for _ in range(5_000)])
     (late,) = await fill(lanes, A, 1)
 

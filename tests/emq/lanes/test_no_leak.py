@@ -69,21 +69,12 @@ def long_rings(tmp_path, monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.timeout(max(120, STEPS // 100))
-@pytest.mark.parametrize(
-    ("release", "steps"),
-    [
-        (releases.OLD, 600),
-        pytest.param(releases.OLD, STEPS, marks=pytest.mark.thorough),
-        # The scripts of 0.9.0 have no budget for searching the ring.
-        pytest.param(releases.VERSION_0_9, 600, marks=pytest.mark.thorough),
-    ],
-    ids=lambda value: getattr(value, "version", None),
-)
-async def test_a_long_ring_stays_exact_beside_an_earlier_release(
-    real: emq.Connector, own_real_server, queue: str, release: releases.Release, steps: int, long_rings
+@pytest.mark.parametrize("steps", [600, pytest.param(STEPS, marks=pytest.mark.thorough)])
+async def test_a_long_ring_stays_exact_beside_the_previous_release(
+    real: emq.Connector, own_real_server, queue: str, steps: int, long_rings
 ) -> None:
-    releases.require(release)
-    async with releases.import_emq(release).connect(own_real_server.url) as old:
+    releases.require()
+    async with releases.import_emq(releases.OLD).connect(own_real_server.url) as old:
         walks = [RandomWalk(real, queue, SEED + 1), RandomWalk(old, queue, SEED + 2)]
         for step in range(steps):
             await walks[step % 3 == 0].step()

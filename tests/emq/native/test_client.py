@@ -32,7 +32,7 @@ async def conn(shared: ServerProcess, request: pytest.FixtureRequest) -> AsyncIt
 async def test_every_wire_version_gives_the_same_results(
     conn: emq.Connector, queue: str, state: str, error: type[emq.EmqError] | None
 ) -> None:
-    jobs, make = emq.Jobs(conn, queue), Maker(conn, queue)
+    jobs, make = emq.Queue(conn, queue), Maker(conn, queue)
     claim: emq.Claim = await getattr(make, state)()
 
     failed = await jobs.extend_locks([(claim.id, claim.token)], 600_000)
@@ -48,7 +48,7 @@ async def test_every_wire_version_gives_the_same_results(
 async def test_job_keys_of_the_wrong_type_fail_only_their_own_extensions(
     conn: emq.Connector, queue: str
 ) -> None:
-    jobs, make = emq.Jobs(conn, queue), Maker(conn, queue)
+    jobs, make = emq.Queue(conn, queue), Maker(conn, queue)
     live = [await make.active() for _ in range(3)]
     gone, one, two = ids(3)
     for id in (one, two):
@@ -75,7 +75,7 @@ async def test_active_key_of_the_wrong_type_is_an_error(conn: emq.Connector, que
     await conn.command("SET", Keyspace(queue).active, "x")
 
     with pytest.raises(emq.ServerRefused) as refused:
-        await emq.Jobs(conn, queue).extend_locks([(id, 1) for id in ids(3)], 5_000)
+        await emq.Queue(conn, queue).extend_locks([(id, 1) for id in ids(3)], 5_000)
     assert refused.value.code == "WRONGTYPE"
 
 
@@ -91,7 +91,7 @@ async def test_native_commands_are_used_by_default_when_available(
 
 async def test_native_support_is_probed_only_once(own: ServerProcess, queue: str) -> None:
     async with await emq.connect(own.url) as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         await jobs.enqueue_many([(id, b"") for id in ids(50)])
         assert "command|info" not in own.calls()
         claims = await jobs.claim_batch(50)
@@ -108,7 +108,7 @@ async def test_thousands_of_leases_take_few_calls_and_share_a_deadline(
     own: ServerProcess, queue: str, size: int, calls: int
 ) -> None:
     async with await emq.connect(own.url) as conn:
-        jobs, keys = emq.Jobs(conn, queue), Keyspace(queue)
+        jobs, keys = emq.Queue(conn, queue), Keyspace(queue)
         await jobs.enqueue_many([(id, b"") for id in emq.mint_many("JOB", size)])
         held = await jobs.claim_batch(size)
 
@@ -122,7 +122,7 @@ async def test_thousands_of_leases_take_few_calls_and_share_a_deadline(
 async def test_a_server_without_the_module_runs_scripts(real_server_url: str, queue: str) -> None:
     async with await emq.connect(real_server_url) as conn:
         claim = await Maker(conn, queue).active()
-        assert await emq.Jobs(conn, queue).extend_locks([(claim.id, 1)], 5_000) == []
+        assert await emq.Queue(conn, queue).extend_locks([(claim.id, 1)], 5_000) == []
         assert conn.executor == "scripts"
 
 
@@ -135,7 +135,7 @@ async def test_client_falls_back_to_scripts_when_the_module_is_unloaded(
     own: ServerProcess, module, queue: str
 ) -> None:
     async with await emq.connect(own.url) as conn:
-        jobs, claims = emq.Jobs(conn, queue), [await Maker(conn, queue).active() for _ in range(3)]
+        jobs, claims = emq.Queue(conn, queue), [await Maker(conn, queue).active() for _ in range(3)]
         held = [(claim.id, claim.token) for claim in claims]
         assert await jobs.extend_locks([*held, (held[0][0], 9)], 5_000) == [held[0][0]]
         assert conn.executor == "native"
@@ -152,7 +152,7 @@ async def test_client_falls_back_to_scripts_when_the_module_is_unloaded(
     assert "emq.extends" not in own.calls()
 
     async with await emq.connect(own.url) as conn:
-        await emq.Jobs(conn, queue).extend_lock(*held[0], 5_000)
+        await emq.Queue(conn, queue).extend_lock(*held[0], 5_000)
         assert conn.executor == "native"
 
 
@@ -164,13 +164,13 @@ async def test_forced_native_connection_raises_when_the_module_is_unloaded(
         own.command("MODULE", "UNLOAD", "emq")
 
         with pytest.raises(NoNative):
-            await emq.Jobs(conn, queue).extend_locks([(claim.id, 1)], 5_000)
+            await emq.Queue(conn, queue).extend_locks([(claim.id, 1)], 5_000)
 
 
 async def test_native_support_is_probed_again_after_a_server_restart(own: ServerProcess, queue: str) -> None:
     with_module = own.options
     async with await emq.connect(own.url) as conn:
-        jobs, claim = emq.Jobs(conn, queue), await Maker(conn, queue).active()
+        jobs, claim = emq.Queue(conn, queue), await Maker(conn, queue).active()
         await jobs.extend_lock(claim.id, 1, 60_000)
         assert conn.executor == "native"
 
@@ -192,7 +192,7 @@ async def test_user_denied_the_native_commands_uses_scripts(
     raw.ask("ACL", "SETUSER", queue, "on", ">secret", "+@all", "-emq.extend", "-emq.extends", "~*", "&*")
     url = f"{shared.url}&username={queue}&password=secret"
     async with await emq.connect(url) as conn:
-        jobs, claim = emq.Jobs(conn, queue), await Maker(conn, queue).active()
+        jobs, claim = emq.Queue(conn, queue), await Maker(conn, queue).active()
 
         await jobs.extend_lock(claim.id, 1, 5_000)
 
@@ -203,7 +203,7 @@ async def test_user_denied_the_native_commands_uses_scripts(
 async def test_user_denied_command_info_uses_scripts(shared: ServerProcess, raw: Raw, queue: str) -> None:
     raw.ask("ACL", "SETUSER", queue, "on", ">secret", "+@all", "-command", "~*", "&*")
     async with await emq.connect(f"{shared.url}&username={queue}&password=secret") as conn:
-        jobs, claim = emq.Jobs(conn, queue), await Maker(conn, queue).active()
+        jobs, claim = emq.Queue(conn, queue), await Maker(conn, queue).active()
 
         assert await jobs.extend_locks([(claim.id, 1)], 5_000) == []
 
@@ -231,7 +231,7 @@ def test_is_missing_recognizes_unavailable_command_errors(code: str, message: st
 
 
 async def test_an_invalid_lease_is_not_taken_for_a_missing_module(conn: emq.Connector, queue: str) -> None:
-    jobs, claim, longest_ms = emq.Jobs(conn, queue), await Maker(conn, queue).active(), 10**15 - 1
+    jobs, claim, longest_ms = emq.Queue(conn, queue), await Maker(conn, queue).active(), 10**15 - 1
 
     for lease_ms in (0, longest_ms + 1):  # the module would reply EMQARG
         with pytest.raises(MalformedArgument):
@@ -253,7 +253,7 @@ async def test_worker_extends_leases_with_the_executor_of_its_connector_and_repo
     shared: ServerProcess, queue: str, wire: emq.connection.native.Wire, executor: str
 ) -> None:
     async with await emq.connect(shared.url, wire=wire) as conn:
-        await emq.Jobs(conn, queue).enqueue(emq.mint("JOB"), b"")
+        await emq.Queue(conn, queue).enqueue(emq.mint("JOB"), b"")
         held: list[bool] = []
 
         async def slowly(job: emq.HeldJob) -> None:

@@ -108,7 +108,7 @@ async def test_all_nodes_use_scripts_if_one_primary_lacks_the_module(
         for queue in queues_by_node(cluster, "bare"):
             async with await emq.connect(cluster.url) as conn:
                 claim = await Maker(conn, queue).active()
-                await emq.Jobs(conn, queue).extend_locks([(claim.id, 1)], 5_000)
+                await emq.Queue(conn, queue).extend_locks([(claim.id, 1)], 5_000)
                 assert conn.executor == "scripts"
         with pytest.raises(NoNative, match=str(bare.port)):
             await emq.connect(cluster.url, wire=6)
@@ -125,7 +125,7 @@ async def test_unresponsive_primary_delays_one_call_and_causes_a_fallback_to_scr
     # The primary that hangs does not own this queue.
     queue = queues_by_node(cluster, "hang")[0]
     async with await emq.connect(cluster.url) as conn:
-        jobs, claim = emq.Jobs(conn, queue), await Maker(conn, queue).active()
+        jobs, claim = emq.Queue(conn, queue), await Maker(conn, queue).active()
         cluster.primaries[1].pause()
         try:
             # Only the first call waits for the probe.
@@ -143,7 +143,7 @@ async def test_lease_extension_waits_for_a_slot_migration(cluster: TestCluster) 
     slot = slot_of(k.active)
     source, target = cluster.primaries[0], cluster.primaries[1]
     async with await emq.connect(cluster.url) as conn:
-        jobs, make = emq.Jobs(conn, queue), Maker(conn, queue)
+        jobs, make = emq.Queue(conn, queue), Maker(conn, queue)
         claim = await make.active()
         assert await jobs.extend_locks([(claim.id, 1)], 60_000) == []
         target.command("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id)
@@ -172,7 +172,7 @@ async def test_single_node_connection_retries_on_tryagain(cluster: TestCluster) 
     slot = slot_of(k.active)
     source, target = cluster.primaries[0], cluster.primaries[1]
     async with await emq.connect(f"redis://127.0.0.1:{source.port}") as conn:
-        jobs, claim = emq.Jobs(conn, queue), await Maker(conn, queue).active()
+        jobs, claim = emq.Queue(conn, queue), await Maker(conn, queue).active()
         target.command("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id)
         source.command("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id)
         await jobs.extend_lock(claim.id, 1, 60_000)  # both keys are still there
@@ -219,7 +219,7 @@ async def test_failover_to_a_replica_without_the_module_falls_back_to_scripts(
     queue = queues_by_node(cluster, "failover")[1]
     cluster.follow(cluster.spare, cluster.primaries[1])
     async with await emq.connect(cluster.url) as conn:
-        jobs, claim = emq.Jobs(conn, queue), await Maker(conn, queue).active()
+        jobs, claim = emq.Queue(conn, queue), await Maker(conn, queue).active()
         assert await jobs.extend_locks([(claim.id, 1)], 60_000) == []
         assert conn.executor == "native"
 
@@ -237,7 +237,7 @@ async def test_failover_to_a_replica_without_the_module_falls_back_to_scripts(
     # Once every primary has the module again, a new connector uses it.
     cluster.spare.command("MODULE", "LOAD", str(module))
     async with await emq.connect(cluster.url) as conn:
-        assert await emq.Jobs(conn, queue).extend_locks([(claim.id, 1)], 60_000) == []
+        assert await emq.Queue(conn, queue).extend_locks([(claim.id, 1)], 60_000) == []
         assert conn.executor == "native"
 
 
@@ -269,7 +269,7 @@ async def test_native_support_is_probed_again_after_a_sentinel_failover(module: 
         watched.start()
         assert watched.replica.command("MODULE", "LOAD", str(module)) == b"+OK\r\n"
         async with await emq.connect(watched.url) as conn:
-            jobs, claim = emq.Jobs(conn, queue), await Maker(conn, queue).active()
+            jobs, claim = emq.Queue(conn, queue), await Maker(conn, queue).active()
             assert await jobs.extend_locks([(claim.id, 1)], 60_000) == []
             assert conn.executor == "scripts"
             row = Keyspace(queue).job(claim.id)

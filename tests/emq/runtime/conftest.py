@@ -26,11 +26,11 @@ async def proxy(valkey_url: str) -> AsyncIterator[FaultProxy]:
 
 
 @pytest.fixture
-async def direct_jobs(valkey_url: str, queue: str) -> AsyncIterator[emq.Jobs]:
+async def direct_jobs(valkey_url: str, queue: str) -> AsyncIterator[emq.Queue]:
     """The test's queue, reached directly instead of through the proxy, with all scripts loaded."""
     await load_scripts(valkey_url)
     async with await emq.connect(valkey_url) as conn:
-        yield emq.Jobs(conn, queue)
+        yield emq.Queue(conn, queue)
 
 
 @pytest.fixture
@@ -63,7 +63,7 @@ async def until_saturated(worker: emq.Worker) -> None:
     )
 
 
-async def enqueued(jobs: emq.Jobs, count: int) -> list[str]:
+async def enqueued(jobs: emq.Queue, count: int) -> list[str]:
     """Enqueue ``count`` jobs and return their ids in order."""
     ids = [emq.mint("JOB") for _ in range(count)]
     assert set(await jobs.enqueue_many([(id, b"payload of " + id.encode()) for id in ids])) == {emq.ENQUEUED}

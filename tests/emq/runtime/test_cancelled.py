@@ -8,7 +8,7 @@ import gc
 import pytest
 
 import emq
-from emq.worker.handlers import HeldJob
+from emq import HeldJob
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued
 
@@ -70,7 +70,7 @@ async def test_a_worker_can_be_cancelled_at_any_moment(real_server_url: str, que
 
     async with await emq.connect(real_server_url) as conn:
         for steps in range(0, 100, 2):
-            await enqueued(emq.Jobs(conn, queue), 2)
+            await enqueued(emq.Queue(conn, queue), 2)
             run: asyncio.Task[object] = asyncio.create_task(Worker(conn.queue(queue), handle).run())
             async with asyncio.timeout(60):
                 await cancel_after(steps, run)

@@ -19,7 +19,7 @@ import pytest
 import emq
 from emq.errors import LeaseLost
 from emq.support.background import cancel_and_wait, wait_at_most
-from emq.worker.leasing.lease import now
+from emq.support.clock import now
 from emq.worker.leasing.lease_keeper import Lease, LeaseKeeper, LeaseTable
 from tests.emq.runtime.conftest import enqueued, expire_lease, steal
 from tests.support.log_events import records
@@ -44,7 +44,7 @@ def running_keeper(url: str, queue: str, lease_ms: int = LEASE_MS, **hooks: Any)
 
 
 async def claim_new_jobs(
-    jobs: emq.Jobs, count: int, lease_ms: int = LEASE_MS
+    jobs: emq.Queue, count: int, lease_ms: int = LEASE_MS
 ) -> tuple[list[emq.Claim], float]:
     """Enqueue and claim ``count`` jobs. Return the claims and the time just before claiming."""
     await enqueued(jobs, count)
@@ -83,7 +83,7 @@ def keeper_threads() -> list[threading.Thread]:
 
 
 async def test_keeper_holds_201_leases_for_five_lease_periods(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     claims, leased_at = await claim_new_jobs(jobs, 201)
 
@@ -105,7 +105,7 @@ async def test_keeper_holds_201_leases_for_five_lease_periods(
 
 @pytest.mark.core
 async def test_keeper_wakes_by_itself_when_an_extension_is_due(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     (fresh, claim), leased_at = await claim_new_jobs(jobs, 2)
 
@@ -166,17 +166,17 @@ async def test_a_loss_is_reported_once_and_only_to_those_who_still_wait() -> Non
 
 
 async def test_lease_extension_is_timed_from_the_request_rather_than_the_reply(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
+    conn: emq.Connector, jobs: emq.Queue, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (claim,), leased_at = await claim_new_jobs(jobs, 1)
     requested_at: list[float] = []
-    extend_locks = emq.Jobs.extend_locks
+    extend_locks = emq.Queue.extend_locks
 
     async def recorded(*args: Any) -> Any:
         requested_at.append(now())
         return await extend_locks(*args)
 
-    monkeypatch.setattr(emq.Jobs, "extend_locks", recorded)
+    monkeypatch.setattr(emq.Queue, "extend_locks", recorded)
 
     with running_keeper(conn.url, queue) as keeper:
         lease = keeper.track(claim.id, claim.token, leased_at - LEASE_S / 2)  # due for an extension
@@ -188,7 +188,7 @@ async def test_lease_extension_is_timed_from_the_request_rather_than_the_reply(
 
 @pytest.mark.core
 async def test_blocked_event_loop_does_not_lose_a_lease(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     (claim,), leased_at = await claim_new_jobs(jobs, 1)
     await age_on_server(jobs, LEASE_S / 2)
@@ -205,7 +205,7 @@ async def test_blocked_event_loop_does_not_lose_a_lease(
 
 @pytest.mark.core
 async def test_all_leases_are_extended_in_one_call_every_third_of_a_lease(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str
 ) -> None:
     claims, leased_at = await claim_new_jobs(direct_jobs, 50)
     with running_keeper(proxy.url, queue) as keeper:
@@ -223,7 +223,7 @@ async def test_all_leases_are_extended_in_one_call_every_third_of_a_lease(
 
 
 async def test_keeper_looks_for_native_commands_in_advance_and_counts_their_use(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (claim,), leased_at = await claim_new_jobs(direct_jobs, 1)
     monkeypatch.setattr(emq.Connector, "executor", "native")
@@ -239,7 +239,7 @@ async def test_keeper_looks_for_native_commands_in_advance_and_counts_their_use(
 
 
 async def test_leases_that_the_guard_gives_up_are_lost_and_left_to_expire(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     claims, leased_at = await claim_new_jobs(jobs, 2)
     await age_on_server(jobs, LEASE_S / 2)
@@ -253,7 +253,7 @@ async def test_leases_that_the_guard_gives_up_are_lost_and_left_to_expire(
 
 
 async def test_keeper_sends_nothing_while_it_tracks_no_lease(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str
 ) -> None:
     with running_keeper(proxy.url, queue) as keeper:
         await extend_now(keeper)
@@ -274,7 +274,7 @@ async def test_keeper_sends_nothing_while_it_tracks_no_lease(
 
 @pytest.mark.core
 async def test_failed_extension_reports_the_lease_lost_once_and_keeps_the_others(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     claims, leased_at = await claim_new_jobs(jobs, 5)
     reported: list[tuple[Lease, int]] = []
@@ -308,7 +308,7 @@ async def test_failed_extension_reports_the_lease_lost_once_and_keeps_the_others
 
 
 async def test_without_a_loop_the_callback_runs_on_the_keepers_thread(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     (claim,), leased_at = await claim_new_jobs(jobs, 1)
     reported: list[str] = []
@@ -326,7 +326,7 @@ async def test_without_a_loop_the_callback_runs_on_the_keepers_thread(
 
 
 async def test_keeper_survives_system_exit_in_a_callback(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     (gone, kept), leased_at = await claim_new_jobs(jobs, 2)
     reported: list[str] = []
@@ -352,7 +352,7 @@ async def test_keeper_survives_system_exit_in_a_callback(
 
 
 async def test_a_callback_that_fails_does_not_stop_the_others(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
+    conn: emq.Connector, jobs: emq.Queue, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     claims, leased_at = await claim_new_jobs(jobs, 2)
     reported: list[str] = []
@@ -372,7 +372,7 @@ async def test_a_callback_that_fails_does_not_stop_the_others(
 
 
 async def test_only_the_lease_with_the_older_token_is_lost_when_a_job_is_reclaimed(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     (claim,), leased_at = await claim_new_jobs(jobs, 1)
     again = await steal(conn, queue, claim.id)
@@ -388,7 +388,7 @@ async def test_only_the_lease_with_the_older_token_is_lost_when_a_job_is_reclaim
 
 @pytest.mark.parametrize("fault", ["refused", "cut"])
 async def test_failed_renewal_is_retried_before_the_lease_expires(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture, fault: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str, caplog: pytest.LogCaptureFixture, fault: str
 ) -> None:
     caplog.set_level("INFO", "emq.leases")
     (claim,), leased_at = await claim_new_jobs(direct_jobs, 1)
@@ -400,8 +400,9 @@ async def test_failed_renewal_is_retried_before_the_lease_expires(
         for failures in range(1, 5):
             tried_at = now()
             await age_leases(keeper, LEASE_S / 3 if failures <= 2 else 0)
-            assert (keeper.failed, len(records(caplog, "emq.leases.extension_failed"))) == (failures, 1)
+            # The keeper's thread counts a failure before it logs it, and only then plans the retry.
             retry_at = await until(lambda: keeper._lease_table._wake_at, holds=math.isfinite)
+            assert (keeper.failed, len(records(caplog, "emq.leases.extension_failed"))) == (failures, 1)
             assert tried_at + LEASE_S / 60 <= retry_at <= now() + LEASE_S / 10
         await proxy.stop()
         proxy.heal()
@@ -423,7 +424,7 @@ async def test_keeper_replaces_its_connector_after_a_failure_unless_the_server_a
     valkey_url: str, queue: str, error: Exception, reconnects: bool
 ) -> None:
     with (
-        patch.object(emq.Jobs, "extend_locks", autospec=True, side_effect=[error, []]) as extend_locks,
+        patch.object(emq.Queue, "extend_locks", autospec=True, side_effect=[error, []]) as extend_locks,
         running_keeper(valkey_url, queue) as keeper,
     ):
         keeper.track(emq.mint("JOB"), 1, time.monotonic())
@@ -435,7 +436,7 @@ async def test_keeper_replaces_its_connector_after_a_failure_unless_the_server_a
 
 
 async def test_an_unanswered_renewal_is_retried_on_a_new_connection(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str
 ) -> None:
     (claim,), leased_at = await claim_new_jobs(direct_jobs, 1)
     # The keeper gives a call a quarter of its own short lease, and this lease outlasts any number of calls.
@@ -453,7 +454,7 @@ async def test_an_unanswered_renewal_is_retried_on_a_new_connection(
 
 @pytest.mark.parametrize("fault", ["refused", "silent", "cut"])
 async def test_all_leases_are_reported_lost_when_the_server_is_unreachable_for_a_lease(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, fault: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str, fault: str
 ) -> None:
     # With such long timeouts, the test would hang if the keeper waited for the server instead of the lease.
     claims, leased_at = await claim_new_jobs(direct_jobs, 20)
@@ -498,18 +499,18 @@ async def test_a_hung_attempt_to_connect_delays_neither_a_loss_nor_a_stop(
 
 def before_each_reply(monkeypatch: pytest.MonkeyPatch, act: Callable[[], object]) -> None:
     """Call ``act`` when the server has answered an extension, but the keeper has not seen the reply."""
-    extend_locks = emq.Jobs.extend_locks
+    extend_locks = emq.Queue.extend_locks
 
     async def extend_and_act(*args: Any) -> Any:
         failed_ids = await extend_locks(*args)
         act()
         return failed_ids
 
-    monkeypatch.setattr(emq.Jobs, "extend_locks", extend_and_act)
+    monkeypatch.setattr(emq.Queue, "extend_locks", extend_and_act)
 
 
 async def test_late_renewal_reply_does_not_revive_an_expired_lease(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
+    conn: emq.Connector, jobs: emq.Queue, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     claims, leased_at = await claim_new_jobs(jobs, 2)
     with running_keeper(conn.url, queue) as keeper:
@@ -525,7 +526,7 @@ async def test_late_renewal_reply_does_not_revive_an_expired_lease(
 
 
 async def test_job_settled_during_a_renewal_is_not_reported_lost(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
+    conn: emq.Connector, jobs: emq.Queue, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (claim,), leased_at = await claim_new_jobs(jobs, 1)
     reported: list[Lease] = []
@@ -542,7 +543,7 @@ async def test_job_settled_during_a_renewal_is_not_reported_lost(
 
 @pytest.mark.slow
 async def test_tracking_from_many_threads_loses_no_lease(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     claims, leased_at = await claim_new_jobs(jobs, 400)
     leased_at -= LEASE_S / 2  # each lease is due at once, so the keeper works while the threads do
@@ -564,7 +565,7 @@ async def test_tracking_from_many_threads_loses_no_lease(
 
 
 async def test_stopping_ends_the_thread_and_closes_the_connection(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str
 ) -> None:
     (claim,), leased_at = await claim_new_jobs(direct_jobs, 1)
     keeper = LeaseKeeper(proxy.url, queue, LEASE_MS)
@@ -643,7 +644,7 @@ print(*held, lease.held)
 
 @pytest.mark.slow
 async def test_process_frozen_for_longer_than_a_lease_detects_the_loss_on_resuming(
-    valkey_url: str, jobs: emq.Jobs, queue: str
+    valkey_url: str, jobs: emq.Queue, queue: str
 ) -> None:
     (claim,), _ = await claim_new_jobs(jobs, 1)
     command = [sys.executable, "-c", FROZEN, valkey_url, queue, claim.id, str(claim.token)]

@@ -21,7 +21,7 @@ def value(found: Sequence[Metric], name: str, *labels: str) -> float:
 
 
 async def test_queue_metrics_report_depths_ages_and_totals(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(jobs, 3)
     done, dead, _ = await jobs.claim_batch(3)
@@ -54,7 +54,7 @@ async def test_empty_paused_queue_reports_paused_and_no_ages(conn: emq.Connector
 
 
 async def test_worker_metrics_report_held_jobs_and_lease_extensions_by_executor(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     leave = asyncio.Event()
 
@@ -83,7 +83,7 @@ async def test_worker_metrics_report_held_jobs_and_lease_extensions_by_executor(
 
 
 async def test_worker_metrics_count_lost_leases_and_reaped_jobs(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
     tries = 0

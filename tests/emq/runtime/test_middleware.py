@@ -8,9 +8,10 @@ from typing import Any
 import pytest
 
 import emq
+from emq import HeldJob
 from emq.backoff import fixed
 from emq.errors import MalformedArgument
-from emq.worker.handlers import HeldJob, Middleware
+from emq.worker.handlers import Middleware
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.support.waiting import running, until
@@ -31,7 +32,7 @@ def recording_middleware(calls: list[str], name: str) -> Middleware:
 
 @pytest.mark.parametrize("kind", ["handler", "batch"])
 async def test_first_middleware_is_outermost_for_single_and_batch_handlers(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, kind: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str, kind: str
 ) -> None:
     await jobs.enqueue(emq.mint("JOB"), "a letter")
     calls: list[str] = []
@@ -50,7 +51,7 @@ async def test_first_middleware_is_outermost_for_single_and_batch_handlers(
 
 
 async def test_middleware_can_change_the_job_and_its_outcome(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await jobs.enqueue_many([(emq.mint("JOB"), text) for text in ("GOOD", "BAD", "SKIPPED")])
     given: list[bytes] = []
@@ -78,7 +79,7 @@ async def test_middleware_can_change_the_job_and_its_outcome(
 
 
 async def test_exception_in_middleware_fails_the_attempt(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await jobs.enqueue(emq.mint("JOB"), "")
     attempts: list[int] = []

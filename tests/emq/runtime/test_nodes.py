@@ -128,7 +128,7 @@ import asyncio, os, secrets, sys, emq
 
 async def main():
     async with await emq.connect(sys.argv[1]) as conn:
-        jobs = emq.Jobs(conn, sys.argv[2])
+        jobs = emq.Queue(conn, sys.argv[2])
         for _ in range(20):
             letters = [(emq.mint("JOB"), f"letter {n}") for n in range(10)]
             assert set(await jobs.enqueue_many(letters)) == {emq.ENQUEUED}
@@ -155,7 +155,7 @@ async def test_forked_producers_never_mint_colliding_ids(
     )
 
     assert ran.returncode == 0, ran.stderr
-    assert await emq.Jobs(own, queue).pending_size() == 3_200
+    assert await emq.Queue(own, queue).pending_size() == 3_200
 
 
 async def test_default_echomq_node_id_is_never_leased(own: emq.Connector, own_url: str) -> None:

@@ -17,10 +17,10 @@ from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 
 import emq
+from emq import HeldJob
 from emq.backoff import fixed
 from emq.opentelemetry import enveloped, trace_jobs
 from emq.testing import held_job, run_until_empty
-from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.support.waiting import running, until
@@ -47,7 +47,7 @@ def processed() -> list[ReadableSpan]:
 
 
 async def test_job_span_joins_the_producer_trace_and_starts_at_enqueue(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     id, given = emq.mint("JOB"), list[bytes]()
     with trace.get_tracer("web").start_as_current_span("request") as request:
@@ -80,7 +80,7 @@ async def test_job_span_joins_the_producer_trace_and_starts_at_enqueue(
 
 
 async def test_batch_has_one_span_linked_to_the_traces_of_its_jobs(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     letters, sent = [], []
     for text in ("one", "two"):
@@ -118,7 +118,7 @@ async def test_later_outcome_does_not_mark_the_span_as_an_error() -> None:
 
 
 async def test_handler_timeout_marks_the_span_as_an_error(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await jobs.enqueue(emq.mint("JOB"), "")
 

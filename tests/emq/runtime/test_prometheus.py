@@ -29,7 +29,7 @@ def scrape(port: int) -> dict[str, dict[frozenset[str], float]]:
 
 
 async def test_endpoint_serves_current_queue_and_worker_metrics(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     other = f"{queue}.other"
 

@@ -7,11 +7,11 @@ import asyncio
 import pytest
 
 import emq
+from emq import HeldJob
 from emq.backoff import fixed
 from emq.errors import LeaseLost
 from emq.queue.admin import Admin
 from emq.testing import LocalRecords, held_job
-from emq.worker.handlers import HeldJob
 from emq.worker.job import JobRecords
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
@@ -21,7 +21,7 @@ from tests.support.waiting import running, until
 
 
 async def test_next_attempt_resumes_from_the_checkpoint(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
     observed: list[tuple[object, ...]] = []
@@ -48,7 +48,7 @@ async def test_next_attempt_resumes_from_the_checkpoint(
 
 @pytest.mark.parametrize("verb", ["progress", "log", "checkpoint"])
 async def test_writing_records_for_a_lost_job_raises_lease_lost(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, verb: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str, verb: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
     errors: list[str] = []
@@ -76,7 +76,7 @@ async def test_writing_records_for_a_lost_job_raises_lease_lost(
 
 
 async def test_checkpoint_extends_the_local_lease_deadline(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(jobs, 1)
     moved: list[bool] = []

@@ -49,13 +49,13 @@ async def test_only_unresolved_items_are_resent_and_verdicts_keep_their_order() 
 
 @pytest.mark.core
 async def test_burst_with_lost_replies_is_enqueued_once(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str
 ) -> None:
     burst = pairs(300)
     async with await emq.connect(proxy.url) as conn:
         proxy.cut_after_commands(1)
 
-        verdicts = await emq.send_until_landed(emq.Jobs(conn, queue), burst)
+        verdicts = await emq.send_until_landed(emq.Queue(conn, queue), burst)
 
     assert as_strings(verdicts) == ["duplicate"] * 100 + ["enqueued"] * 200
     assert await direct_jobs.pending_size() == 300
@@ -94,23 +94,23 @@ async def test_timeout_raises_uncertain_with_the_known_verdicts(monkeypatch: pyt
 
 
 async def test_timeout_applies_to_an_unresponsive_server(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str
 ) -> None:
     async with await emq.connect(proxy.url) as conn:
         proxy.half_open()
         with pytest.raises(emq.Uncertain) as raised:
-            await emq.send_until_landed(emq.Jobs(conn, queue), pairs(2), within_s=0.1)
+            await emq.send_until_landed(emq.Queue(conn, queue), pairs(2), within_s=0.1)
         proxy.heal()
 
     assert raised.value.verdicts == [None, None]
 
 
 async def test_send_until_landed_can_be_cancelled_and_restarted(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str
 ) -> None:
     burst = pairs(2)
     async with await emq.connect(proxy.url) as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         await proxy.stop()
 
         sending = asyncio.create_task(emq.send_until_landed(jobs, burst))
@@ -126,10 +126,10 @@ async def test_send_until_landed_can_be_cancelled_and_restarted(
 async def test_closed_connector_is_not_retried(conn: emq.Connector, queue: str) -> None:
     await conn.close()
     with pytest.raises(Closed):
-        await emq.send_until_landed(emq.Jobs(conn, queue), pairs(1))
+        await emq.send_until_landed(emq.Queue(conn, queue), pairs(1))
 
 
-async def test_empty_or_malformed_burst_raises_at_once(jobs: emq.Jobs) -> None:
+async def test_empty_or_malformed_burst_raises_at_once(jobs: emq.Queue) -> None:
     with pytest.raises(emq.EmptyPipeline):
         await emq.send_until_landed(jobs, [])
     with pytest.raises(MalformedArgument):

@@ -30,7 +30,7 @@ async def conn(valkey_url: str) -> AsyncIterator[emq.Connector]:
 @pytest.mark.slow
 async def test_one_timeout_discards_all_idle_connections(proxy: FaultProxy, queue: str) -> None:
     async with await emq.connect(proxy.url + "&socket_timeout=4") as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         await asyncio.gather(*(jobs.enqueue_many(pairs(1)) for _ in range(10)))
         proxy.freeze()
 
@@ -55,7 +55,7 @@ async def test_slow_upload_does_not_trigger_the_socket_timeout(valkey_url: str, 
         FaultProxy(valkey_url, resp=False, bytes_per_s=10e6) as proxy,
         await emq.connect(proxy.url + "&socket_timeout=3") as conn,
     ):
-        verdict = await emq.Jobs(conn, queue).enqueue(emq.mint("JOB"), b"x" * 40_000_000)
+        verdict = await emq.Queue(conn, queue).enqueue(emq.mint("JOB"), b"x" * 40_000_000)
 
     assert verdict is emq.ENQUEUED
 
@@ -77,7 +77,7 @@ async def test_a_large_burst_is_handed_to_the_transport_in_slices(
         FaultProxy(valkey_url, resp=False, bytes_per_s=40e6) as proxy,
         await emq.connect(proxy.url) as conn,
     ):
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
 
         verdicts = await jobs.enqueue_many(burst)
 
@@ -95,7 +95,7 @@ async def test_worker_outage_log_omits_the_advice_meant_for_callers(
         proxy.freeze()
         conn._timeout_s = 0.05
         with pytest.raises(emq.Uncertain, match="same ids") as lost:
-            await emq.Jobs(conn, queue).enqueue_many(pairs(1))
+            await emq.Queue(conn, queue).enqueue_many(pairs(1))
 
     Outage("the worker of mail", logging.getLogger("emq.worker")).failed("claiming", lost.value)
 
@@ -105,13 +105,13 @@ async def test_worker_outage_log_omits_the_advice_meant_for_callers(
 
 
 async def test_call_waiting_for_a_connection_raises_not_sent_after_close(
-    valkey_url: str, conn: emq.Connector, jobs: emq.Jobs, queue: str
+    valkey_url: str, conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     closing = await emq.connect(valkey_url + "&max_connections=1")
     slow = asyncio.create_task(closing.command("BLPOP", f"emq:{{{queue}}}:nothing", "60"))
     while b" cmd=blpop " not in await conn.command("CLIENT", "LIST"):
         await asyncio.sleep(0.01)
-    late = asyncio.create_task(emq.Jobs(closing, queue).enqueue_many(pairs(1)))
+    late = asyncio.create_task(emq.Queue(closing, queue).enqueue_many(pairs(1)))
     await until(lambda: closing._pool.waiting > 0)
 
     await closing.close()
@@ -126,7 +126,7 @@ async def test_call_waiting_for_a_connection_raises_not_sent_after_close(
 @pytest.mark.realtime
 @pytest.mark.parametrize(("lease_ms", "cut"), [(2_000, False), (3_000, True)], ids=["whole", "cut once"])
 async def test_leases_are_kept_over_a_slow_connection(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, lease_ms: int, cut: bool
+    conn: emq.Connector, jobs: emq.Queue, queue: str, lease_ms: int, cut: bool
 ) -> None:
     # The lease is 10 or 15 round trips long. Load the scripts first, so that earlier tests make no difference.
     await load_scripts(conn.url)

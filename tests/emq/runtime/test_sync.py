@@ -51,7 +51,7 @@ async def test_sync_enqueue_methods_match_the_async_ones(
     assert (counts.pending, counts.in_lanes, counts.scheduled) == (4, 2, 2)
 
 
-async def test_threads_share_one_producer(producer: sync.Producer, jobs: emq.Jobs, queue: str) -> None:
+async def test_threads_share_one_producer(producer: sync.Producer, jobs: emq.Queue, queue: str) -> None:
     earlier = set(threading.enumerate())  # another test's app may not have been collected yet
     with ThreadPoolExecutor(8) as threads:
         verdicts = list(threads.map(lambda id: producer.queue(queue).enqueue(id, ""), ids(200)))
@@ -118,7 +118,7 @@ async def test_enqueue_works_in_an_atexit_handler(proxy: FaultProxy, queue: str)
 
 
 async def test_send_until_landed_waits_for_a_server_that_starts_late(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str
 ) -> None:
     await proxy.stop()
     with sync.Producer(proxy.url) as producer:
@@ -135,7 +135,7 @@ async def test_send_until_landed_waits_for_a_server_that_starts_late(
 
 
 async def test_producer_without_a_time_limit_waits_for_a_server_that_starts_late(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str
 ) -> None:
     await proxy.stop()
     with sync.Producer(proxy.url, within_s=None) as producer:
@@ -187,7 +187,7 @@ print(mail.enqueue(emq.mint("JOB"), "of the parent again"))
 @pytest.mark.slow
 @pytest.mark.parametrize("how", ["with hooks", "as uWSGI does"])
 async def test_producer_works_in_parent_and_children_after_a_fork(
-    valkey_url: str, jobs: emq.Jobs, queue: str, how: str
+    valkey_url: str, jobs: emq.Queue, queue: str, how: str
 ) -> None:
     run = subprocess.run(
         [

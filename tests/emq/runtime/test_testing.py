@@ -23,7 +23,7 @@ def report(job: emq.HeldJob, pages: int) -> str:
 
 @pytest.mark.parametrize("turn", [1, 2])
 async def test_each_test_starts_with_an_empty_server(emq_conn: emq.Connector, turn: int) -> None:
-    mail = emq.Jobs(emq_conn, "mail")
+    mail = emq.Queue(emq_conn, "mail")
     assert await mail.pending_size() == 0
     await mail.enqueue(emq.mint("JOB"), "a letter")
 

@@ -16,7 +16,7 @@ from tests.support.proxy import FaultProxy
 
 
 async def test_until_empty_retries_failures_and_leaves_future_jobs_scheduled(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(jobs, 40)
     late, dead = await enqueued(jobs, 2)
@@ -49,7 +49,7 @@ async def test_until_empty_runs_a_job_whose_lease_has_expired(conn, jobs, queue,
 
 
 async def test_until_empty_processes_new_jobs_and_waits_for_a_full_lane(
-    conn: emq.Connector, jobs: emq.Jobs, lanes: emq.Lanes, queue: str
+    conn: emq.Connector, jobs: emq.Queue, lanes: emq.Lanes, queue: str
 ) -> None:
     group = emq.group("USR", 7)
     await lanes.limit(group, 1)
@@ -66,7 +66,7 @@ async def test_until_empty_processes_new_jobs_and_waits_for_a_full_lane(
 
 
 async def test_until_empty_returns_even_if_outbox_delivery_is_refused(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
+    conn: emq.Connector, jobs: emq.Queue, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The parents are in a queue that the worker's user may not write to."""
 
@@ -83,7 +83,9 @@ async def test_until_empty_returns_even_if_outbox_delivery_is_refused(
     assert stats.completed == 1
 
 
-async def test_until_empty_returns_on_a_paused_queue(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
+async def test_until_empty_returns_on_a_paused_queue(
+    conn: emq.Connector, jobs: emq.Queue, queue: str
+) -> None:
     await enqueued(jobs, 1)
     await conn.queue(queue).admin.pause()
 
@@ -93,7 +95,7 @@ async def test_until_empty_returns_on_a_paused_queue(conn: emq.Connector, jobs: 
 
 
 async def test_until_empty_waits_for_an_unavailable_server(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(direct_jobs, 3)
 

@@ -10,11 +10,11 @@ from typing import Any
 import pytest
 
 import emq
+from emq import HeldJob
 from emq.backoff import exponential
 from emq.errors import Closed, MalformedQueue
 from emq.keys import Keyspace
 from emq.results import DONE, Again, Counts, Dead, Outcome
-from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, expire_lease, until_idle, until_saturated
@@ -32,7 +32,7 @@ async def row(conn: emq.Connector, queue: str, id: str) -> dict[str, str]:
 
 
 async def test_handler_receives_each_job_with_its_metadata_and_the_job_completes(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     ids = await enqueued(jobs, 30)
     given: list[HeldJob] = []
@@ -51,7 +51,7 @@ async def test_handler_receives_each_job_with_its_metadata_and_the_job_completes
 
 
 async def test_batch_handler_gets_at_most_the_batch_size_in_id_order(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     ids = await enqueued(jobs, 25)
     batches: list[list[str]] = []
@@ -66,7 +66,7 @@ async def test_batch_handler_gets_at_most_the_batch_size_in_id_order(
 
 
 async def test_batch_handler_returns_an_outcome_per_job(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     done, unnamed, again, dead = await enqueued(jobs, 4)
 
@@ -84,7 +84,7 @@ async def test_batch_handler_returns_an_outcome_per_job(
 
 
 async def test_failed_job_is_retried_until_it_succeeds(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
     attempts: list[int] = []
@@ -103,7 +103,7 @@ async def test_failed_job_is_retried_until_it_succeeds(
 
 
 async def test_job_that_always_fails_is_dead_lettered_after_its_last_attempt(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
     attempts: list[int] = []
@@ -122,7 +122,7 @@ async def test_job_that_always_fails_is_dead_lettered_after_its_last_attempt(
     assert (buried["state"], buried["last_error"]) == ("dead", "ValueError: never works not even once")
 
 
-async def test_handler_can_raise_again_or_dead(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
+async def test_handler_can_raise_again_or_dead(conn: emq.Connector, jobs: emq.Queue, queue: str) -> None:
     again, dead = await enqueued(jobs, 2)
 
     async def handle(job: HeldJob) -> None:
@@ -152,7 +152,7 @@ async def test_exponential_backoff_doubles_up_to_its_cap() -> None:
 
 
 async def test_job_that_used_its_attempts_on_expired_leases_is_dead_lettered_without_running(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     # The job ran alone three times, and its worker died each time.
     (id,) = await enqueued(jobs, 1)
@@ -175,7 +175,7 @@ async def test_job_that_used_its_attempts_on_expired_leases_is_dead_lettered_wit
     assert buried["last_error"].startswith("no attempts left (3 of 3 used)")
 
 
-async def test_idle_worker_is_woken_by_an_enqueue(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
+async def test_idle_worker_is_woken_by_an_enqueue(conn: emq.Connector, jobs: emq.Queue, queue: str) -> None:
     # The tick is ten minutes, so only a wake token can start the job.
     async def handle(job: HeldJob) -> None: ...
 
@@ -189,7 +189,7 @@ async def test_idle_worker_is_woken_by_an_enqueue(conn: emq.Connector, jobs: emq
 
 
 async def test_one_burst_wakes_as_many_idle_workers_as_needed(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     release = asyncio.Event()
     busy: list[str] = []
@@ -237,7 +237,7 @@ async def test_idle_worker_sends_a_bounded_number_of_commands_per_tick(
     assert sum(done.values()) < 18 * beats
 
 
-async def test_an_idle_worker_reaps_and_promotes(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
+async def test_an_idle_worker_reaps_and_promotes(conn: emq.Connector, jobs: emq.Queue, queue: str) -> None:
     (lapsed,) = await enqueued(jobs, 1)
     assert await jobs.claim() is not None
     await expire_lease(conn, queue, lapsed)
@@ -256,7 +256,7 @@ async def test_an_idle_worker_reaps_and_promotes(conn: emq.Connector, jobs: emq.
 
 
 async def test_busy_worker_still_reaps_expired_leases(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     _, lapsed = await enqueued(jobs, 2)
     release = asyncio.Event()
@@ -279,7 +279,7 @@ async def test_busy_worker_still_reaps_expired_leases(
 
 @pytest.mark.parametrize("mode", ["handler", "batch"])
 async def test_worker_claims_no_more_than_its_concurrency_allows(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, mode: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str, mode: str
 ) -> None:
     await enqueued(jobs, 30)
     release = asyncio.Event()
@@ -306,7 +306,7 @@ async def test_worker_claims_no_more_than_its_concurrency_allows(
 
 
 async def test_worker_claims_nothing_until_a_paused_queue_is_resumed(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     admin = conn.queue(queue).admin
     await admin.pause()
@@ -327,7 +327,7 @@ async def test_worker_claims_nothing_until_a_paused_queue_is_resumed(
 
 
 async def test_stop_finishes_running_jobs_and_claims_no_more(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(jobs, 10)
     release, started = asyncio.Event(), []
@@ -367,7 +367,7 @@ async def test_idle_worker_stops_promptly(conn: emq.Connector, queue: str) -> No
 
 
 async def test_job_still_running_after_the_grace_period_is_released(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
 
@@ -386,7 +386,7 @@ async def test_job_still_running_after_the_grace_period_is_released(
 
 
 async def test_cancelling_a_worker_ends_it_at_once_and_leaves_nothing_running(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(jobs, 1)
     started, ended = asyncio.Event(), []
@@ -412,7 +412,7 @@ async def test_cancelling_a_worker_ends_it_at_once_and_leaves_nothing_running(
 
 
 async def test_many_workers_share_the_jobs_and_run_each_once(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     ids = await enqueued(jobs, 200)
     given: list[str] = []

@@ -18,7 +18,9 @@ from tests.support.steps import age_calls, block_for, make_late
 from tests.support.waiting import eventually, running, until
 
 
-async def test_every_slot_has_a_thread_and_the_application_keeps_its_default_executor(jobs: emq.Jobs) -> None:
+async def test_every_slot_has_a_thread_and_the_application_keeps_its_default_executor(
+    jobs: emq.Queue,
+) -> None:
     await enqueued(jobs, 40)
     loop, together = asyncio.get_running_loop(), threading.Barrier(41, timeout=60)
     loop.set_default_executor(ThreadPoolExecutor(1, "host"))
@@ -37,7 +39,7 @@ async def test_every_slot_has_a_thread_and_the_application_keeps_its_default_exe
     assert loop.run_in_executor == original
 
 
-async def test_job_that_uses_many_threads_does_not_starve_another_job(jobs: emq.Jobs) -> None:
+async def test_job_that_uses_many_threads_does_not_starve_another_job(jobs: emq.Queue) -> None:
     greedy, _ = await enqueued(jobs, 2)
     go = threading.Event()
 
@@ -52,7 +54,7 @@ async def test_job_that_uses_many_threads_does_not_starve_another_job(jobs: emq.
         await until(lambda: worker.stats.completed == 2)
 
 
-async def test_a_hung_thread_keeps_its_slot_and_the_worker_claims_nothing(jobs: emq.Jobs) -> None:
+async def test_a_hung_thread_keeps_its_slot_and_the_worker_claims_nothing(jobs: emq.Queue) -> None:
     hung, *_ = await enqueued(jobs, 4)
     go, given = threading.Event(), list[emq.HeldJob]()
 
@@ -71,7 +73,7 @@ async def test_a_hung_thread_keeps_its_slot_and_the_worker_claims_nothing(jobs: 
         await until(lambda: worker.stats.completed == 3)
 
 
-async def test_until_empty_does_not_wait_for_a_hung_thread(jobs: emq.Jobs) -> None:
+async def test_until_empty_does_not_wait_for_a_hung_thread(jobs: emq.Queue) -> None:
     await enqueued(jobs, 1)
     go = threading.Event()
 
@@ -118,7 +120,7 @@ async def test_a_blocked_loop_completes_finished_jobs_and_releases_unstarted_one
 
 
 async def test_a_job_counts_as_completed_if_the_loop_resumes_before_the_guard_has_its_reply(
-    jobs: emq.Jobs, monkeypatch: pytest.MonkeyPatch
+    jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     finished, _ = await enqueued(jobs, 2)
     both_run, guard_has_sent, loop_has_reply = asyncio.Barrier(2), threading.Event(), threading.Event()
@@ -151,7 +153,7 @@ async def test_a_job_counts_as_completed_if_the_loop_resumes_before_the_guard_ha
     assert (worker.stats.completed, worker.stats.gone) == (2, 0)
 
 
-async def test_jobs_that_block_the_loop_one_after_another_each_complete_once(jobs: emq.Jobs) -> None:
+async def test_jobs_that_block_the_loop_one_after_another_each_complete_once(jobs: emq.Queue) -> None:
     ids, done, together = await enqueued(jobs, 8), list[str](), asyncio.Barrier(8)
 
     async def handle(job: emq.HeldJob) -> None:
@@ -166,7 +168,7 @@ async def test_jobs_that_block_the_loop_one_after_another_each_complete_once(job
     assert sorted(done) == ids
 
 
-async def test_a_job_does_not_time_out_while_another_blocks_the_loop(jobs: emq.Jobs) -> None:
+async def test_a_job_does_not_time_out_while_another_blocks_the_loop(jobs: emq.Queue) -> None:
     innocent, _ = await enqueued(jobs, 2)
     unblocked = asyncio.Event()
 

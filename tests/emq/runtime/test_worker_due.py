@@ -34,7 +34,7 @@ def worker(conn: emq.Connector, queue: str, given: list[str]) -> emq.Worker:
 
 @pytest.mark.slow
 async def test_job_scheduled_while_the_worker_is_idle_starts_when_due(
-    jobs: emq.Jobs, worker: emq.Worker, given: list[str]
+    jobs: emq.Queue, worker: emq.Worker, given: list[str]
 ) -> None:
     distant, first, second = emq.mint_many("JOB", 3)
     async with running(worker):
@@ -50,7 +50,7 @@ async def test_job_scheduled_while_the_worker_is_idle_starts_when_due(
 
 
 async def test_job_scheduled_before_the_worker_started_runs_when_due(
-    jobs: emq.Jobs, worker: emq.Worker, given: list[str]
+    jobs: emq.Queue, worker: emq.Worker, given: list[str]
 ) -> None:
     id = emq.mint("JOB")
     began = time.monotonic()
@@ -64,7 +64,7 @@ async def test_job_scheduled_before_the_worker_started_runs_when_due(
 
 @pytest.mark.parametrize("payload", ["twice", "later"])
 async def test_a_second_attempt_begins_when_it_is_due(
-    jobs: emq.Jobs, worker: emq.Worker, given: list[str], payload: str
+    jobs: emq.Queue, worker: emq.Worker, given: list[str], payload: str
 ) -> None:
     id = emq.mint("JOB")
     async with running(worker):
@@ -75,12 +75,12 @@ async def test_a_second_attempt_begins_when_it_is_due(
 
 
 async def test_worker_does_not_poll_for_a_distant_job(
-    jobs: emq.Jobs, worker: emq.Worker, monkeypatch: pytest.MonkeyPatch
+    jobs: emq.Queue, worker: emq.Worker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     promote_calls: list[int] = []
-    promote = emq.Jobs._promote_once
+    promote = emq.Queue._promote_once
 
-    async def recording_promote(self: emq.Jobs, limit: int = 100) -> list[int]:
+    async def recording_promote(self: emq.Queue, limit: int = 100) -> list[int]:
         promote_calls.append(limit)
         return await promote(self, limit)
 

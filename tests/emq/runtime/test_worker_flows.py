@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 import emq
+from emq import HeldJob
 from emq.results import Children
 from emq.testing import held_job, run_until_empty
-from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.flows import job

@@ -12,11 +12,12 @@ from typing import Any
 import pytest
 
 import emq
+from emq import HeldJob
 from emq.backoff import exponential, fixed
 from emq.errors import MalformedArgument
 from emq.keys import Keyspace
 from emq.results import DONE, Again, Dead
-from emq.worker.handlers import EachHandler, HeldJob
+from emq.worker.handlers import EachHandler
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, steal
@@ -33,7 +34,7 @@ LEASE = WorkerOptions(beat_ms=600_000, lease_ms=LEASE_S * 1_000)
     "error", [SystemExit(3), asyncio.CancelledError(), Exception(), BaseExceptionGroup("g", [SystemExit()])]
 )
 async def test_any_handler_exception_retries_the_job(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, error: BaseException, caplog: pytest.LogCaptureFixture
+    conn: emq.Connector, jobs: emq.Queue, queue: str, error: BaseException, caplog: pytest.LogCaptureFixture
 ) -> None:
     (id,) = await enqueued(jobs, 1)
 
@@ -50,7 +51,7 @@ async def test_any_handler_exception_retries_the_job(
 
 
 async def test_context_variables_do_not_leak_between_jobs(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(jobs, 40)
     left: ContextVar[str] = ContextVar("left", default="nothing")
@@ -67,7 +68,7 @@ async def test_context_variables_do_not_leak_between_jobs(
 
 
 async def test_timeout_inside_a_handler_is_an_ordinary_failure(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(jobs, 1)
 
@@ -86,7 +87,7 @@ async def test_timeout_inside_a_handler_is_an_ordinary_failure(
 @pytest.mark.parametrize("mode", ["handler", "batch"])
 async def test_non_outcome_return_value_completes_the_job_and_is_logged_once(
     conn: emq.Connector,
-    jobs: emq.Jobs,
+    jobs: emq.Queue,
     queue: str,
     garbage: object,
     mode: str,
@@ -111,7 +112,7 @@ async def test_non_outcome_return_value_completes_the_job_and_is_logged_once(
 
 
 async def test_non_outcome_value_in_a_batch_result_completes_its_job(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
+    conn: emq.Connector, jobs: emq.Queue, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     first, second, third = await enqueued(jobs, 3)
 
@@ -128,7 +129,7 @@ async def test_non_outcome_value_in_a_batch_result_completes_its_job(
 
 
 async def test_unknown_id_in_a_batch_result_retries_the_unmentioned_jobs(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
+    conn: emq.Connector, jobs: emq.Queue, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     first, second, third = await enqueued(jobs, 3)
     stranger = emq.mint("JOB")
@@ -174,7 +175,7 @@ class Handler:
 
 
 @pytest.mark.parametrize("name", ["handler", "batch"])
-async def test_worker_rejects_a_middleware_that_takes_other_arguments(jobs: emq.Jobs, name: str) -> None:
+async def test_worker_rejects_a_middleware_that_takes_other_arguments(jobs: emq.Queue, name: str) -> None:
     with pytest.raises(MalformedArgument, match=r"^middleware .* takes other arguments"):
         Worker(jobs, **{name: Handler()}, options=WorkerOptions(middleware=[Handler()]))
 
@@ -195,7 +196,7 @@ def injecting(handler: Handler) -> EachHandler:
     ids=["object", "method", "partial", "decorated"],
 )
 async def test_handler_can_be_an_object_a_method_or_a_partial(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, form: Callable[[Handler], EachHandler]
+    conn: emq.Connector, jobs: emq.Queue, queue: str, form: Callable[[Handler], EachHandler]
 ) -> None:
     (id,) = await enqueued(jobs, 1)
     handler = Handler()
@@ -218,7 +219,7 @@ def test_invalid_worker_option_is_rejected_by_name(wrong: dict[str, Any]) -> Non
 
 
 async def test_outcome_raised_by_a_batch_handler_applies_to_all_its_jobs(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(jobs, 3)
 
@@ -244,7 +245,7 @@ async def test_outcomes_validate_their_arguments_on_creation(monkeypatch: pytest
 
 
 async def test_long_or_unencodable_error_text_is_stored_truncated(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
 
@@ -260,7 +261,7 @@ async def test_long_or_unencodable_error_text_is_stored_truncated(
 
 
 async def test_lost_lease_cancels_the_handler_and_settles_nothing(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     stolen, kept = await enqueued(jobs, 2)
     started: list[str] = []
@@ -292,7 +293,7 @@ async def test_lost_lease_cancels_the_handler_and_settles_nothing(
 
 
 async def test_handler_that_ignores_cancellation_does_not_settle_a_lost_job(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
     started, finished = asyncio.Event(), asyncio.Event()
@@ -317,7 +318,7 @@ async def test_handler_that_ignores_cancellation_does_not_settle_a_lost_job(
 
 
 async def test_batch_settles_every_job_except_the_lost_one(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     ids = await enqueued(jobs, 5)
     started = asyncio.Event()
@@ -342,7 +343,7 @@ async def test_batch_settles_every_job_except_the_lost_one(
 
 
 async def test_batch_is_cancelled_when_all_its_leases_are_lost(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     ids = await enqueued(jobs, 3)
     started, cancelled = asyncio.Event(), asyncio.Event()
@@ -366,7 +367,7 @@ async def test_batch_is_cancelled_when_all_its_leases_are_lost(
 
 
 async def test_handler_that_blocks_the_loop_for_over_a_lease_keeps_its_jobs(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(jobs, 3)
 
@@ -403,7 +404,7 @@ async def test_worker_holds_201_jobs_for_five_lease_periods(jobs: emq.Queue) -> 
     assert stats.leases.scripts + stats.leases.native == 15
 
 
-async def test_options_given_as_a_dict_raise_an_error_with_a_hint(jobs: emq.Jobs) -> None:
+async def test_options_given_as_a_dict_raise_an_error_with_a_hint(jobs: emq.Queue) -> None:
     async def send(job: emq.HeldJob) -> None: ...
 
     with pytest.raises(MalformedArgument, match=r"as emq.WorkerOptions\(max_attempts=3\), not {'max"):
@@ -411,7 +412,7 @@ async def test_options_given_as_a_dict_raise_an_error_with_a_hint(jobs: emq.Jobs
 
 
 async def test_failure_log_gives_the_attempt_and_the_next_step(
-    jobs: emq.Jobs, caplog: pytest.LogCaptureFixture
+    jobs: emq.Queue, caplog: pytest.LogCaptureFixture
 ) -> None:
     await jobs.enqueue(emq.mint("JOB"), "x")
 

@@ -43,7 +43,7 @@ def counts(monkeypatch: pytest.MonkeyPatch) -> Counter[str]:
 
 @pytest.mark.parametrize("has_schedule", [False, True])
 async def test_an_idle_worker_checks_nothing_and_sends_one_request_per_tick(
-    conn: emq.Connector, queue: str, jobs: emq.Jobs, counts: Counter[str], has_schedule: bool
+    conn: emq.Connector, queue: str, jobs: emq.Queue, counts: Counter[str], has_schedule: bool
 ) -> None:
     if has_schedule:
         await jobs.repeats.cron("report", "0 3 29 2 *", "")

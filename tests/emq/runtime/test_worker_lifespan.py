@@ -28,7 +28,7 @@ class App:
             self.steps.append("shutdown")
 
 
-async def test_handlers_share_the_state_and_enqueue_follow_up_jobs(jobs: emq.Jobs) -> None:
+async def test_handlers_share_the_state_and_enqueue_follow_up_jobs(jobs: emq.Queue) -> None:
     app = App()
     await jobs.enqueue(emq.mint("JOB"), "first")
 
@@ -42,7 +42,7 @@ async def test_handlers_share_the_state_and_enqueue_follow_up_jobs(jobs: emq.Job
     assert app.steps == ["startup", "first", "second", "shutdown"]
 
 
-async def test_shutdown_follows_handler_cleanup_when_the_worker_is_cancelled(jobs: emq.Jobs) -> None:
+async def test_shutdown_follows_handler_cleanup_when_the_worker_is_cancelled(jobs: emq.Queue) -> None:
     app, started = App(), asyncio.Event()
     await enqueued(jobs, 1)
 
@@ -62,7 +62,7 @@ async def test_shutdown_follows_handler_cleanup_when_the_worker_is_cancelled(job
     assert app.steps == ["startup", "cleanup", "shutdown"]
 
 
-async def test_a_failed_startup_claims_nothing(jobs: emq.Jobs) -> None:
+async def test_a_failed_startup_claims_nothing(jobs: emq.Queue) -> None:
     await enqueued(jobs, 1)
 
     def lifespan() -> Any:
@@ -78,7 +78,7 @@ async def test_a_failed_startup_claims_nothing(jobs: emq.Jobs) -> None:
     assert (await jobs.counts()).pending == 1
 
 
-async def test_run_raises_the_error_of_a_failed_shutdown(jobs: emq.Jobs) -> None:
+async def test_run_raises_the_error_of_a_failed_shutdown(jobs: emq.Queue) -> None:
     @asynccontextmanager
     async def lifespan() -> AsyncIterator[None]:
         yield

@@ -12,10 +12,10 @@ from pathlib import Path
 import pytest
 
 import emq
+from emq import HeldJob
 from emq.keys import Keyspace
 from emq.results import Again, Counts
 from emq.scripts import script
-from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, until_idle
@@ -29,7 +29,7 @@ from tests.support.waiting import running, until
 OPTIONS = WorkerOptions(beat_ms=100, lease_ms=300_000)
 
 
-async def enqueue_with_retries(jobs: emq.Jobs, ids: Sequence[str]) -> None:
+async def enqueue_with_retries(jobs: emq.Queue, ids: Sequence[str]) -> None:
     await emq.send_until_landed(jobs, [(id, b"") for id in ids], within_s=90)
 
 
@@ -52,7 +52,7 @@ async def test_worker_survives_a_server_restart(
         await release.wait()
 
     async with await emq.connect(own_server.url) as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         async with running(Worker(conn.queue(queue), handle, options=OPTIONS)) as worker:
             if when == "working":
                 await enqueued(jobs, 3)
@@ -87,7 +87,7 @@ async def test_outage_and_recovery_are_each_logged_once(
         await proxy.stop()
         await until(lambda: min(failures(worker, "claiming"), failures(worker, "checking the queue")) >= 3)
         await proxy.start()
-        await enqueue_with_retries(emq.Jobs(conn, queue), [emq.mint("JOB")])
+        await enqueue_with_retries(emq.Queue(conn, queue), [emq.mint("JOB")])
         await until(lambda: worker.stats.completed == 1)
         await until(lambda: records(caplog, "emq.server.recovered"))
 
@@ -98,7 +98,7 @@ async def test_outage_and_recovery_are_each_logged_once(
 
 @pytest.mark.slow
 async def test_worker_started_during_an_outage_begins_when_the_server_returns(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str
 ) -> None:
     async def handle(job: HeldJob) -> None: ...
 
@@ -116,7 +116,7 @@ async def test_worker_started_during_an_outage_begins_when_the_server_returns(
 @pytest.mark.slow
 @pytest.mark.parametrize("fault", ["nothing applied", "some applied", "all applied", "not sent"])
 async def test_completion_with_a_lost_reply_is_resent_until_confirmed(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, fault: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str, fault: str
 ) -> None:
     # The fault strikes while the batch is being settled, which takes three script calls.
     ids = await enqueued(direct_jobs, 450)
@@ -145,7 +145,7 @@ async def test_completion_with_a_lost_reply_is_resent_until_confirmed(
 
 
 async def test_retry_with_a_lost_reply_is_applied_once(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(direct_jobs, 3)
 
@@ -163,7 +163,7 @@ async def test_retry_with_a_lost_reply_is_applied_once(
 
 @pytest.mark.slow
 async def test_claim_after_a_lost_reply_asks_for_only_one_job(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str
 ) -> None:
     ids = await enqueued(direct_jobs, 12)
     proxy.swallow_replies(match=script("claim").sha, times=2)
@@ -189,7 +189,7 @@ async def test_claim_after_a_lost_reply_asks_for_only_one_job(
 
 @pytest.mark.slow
 async def test_worker_replaces_an_unresponsive_connection(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def handle(job: HeldJob) -> None: ...
 
@@ -219,7 +219,7 @@ async def test_server_frozen_for_longer_than_a_lease_loses_no_job(short_folder: 
         await frozen.wait()
 
     async with await emq.connect(server.url) as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         async with running(Worker(conn.queue(queue), handle, options=OPTIONS)) as worker:
             ids = await enqueued(jobs, 4)
             await until(lambda: worker.stats.claimed >= 4)
@@ -244,7 +244,7 @@ async def test_a_killed_workers_batch_is_finished_by_another(
     real_server_url: str, queue: str, tmp_path: Path
 ) -> None:
     async with await emq.connect(real_server_url) as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         ids = await enqueued(jobs, 20)
         first = WorkerProcess(real_server_url, queue, tmp_path / "first", batch=10, seconds=600)
         with first:
@@ -266,7 +266,7 @@ async def test_worker_frozen_past_its_lease_does_not_settle_reclaimed_jobs(
     valkey_url: str, queue: str, tmp_path: Path
 ) -> None:
     async with await emq.connect(valkey_url) as conn:
-        jobs = emq.Jobs(conn, queue)
+        jobs = emq.Queue(conn, queue)
         await enqueued(jobs, 5)
         frozen = WorkerProcess(
             valkey_url, queue, tmp_path / "frozen", lease_ms=4_000, concurrency=1, seconds=600
@@ -288,7 +288,7 @@ async def test_worker_frozen_past_its_lease_does_not_settle_reclaimed_jobs(
 
 
 async def test_server_error_on_one_job_does_not_prevent_settling_the_others(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
+    conn: emq.Connector, jobs: emq.Queue, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     ids = await enqueued(jobs, 3)
 

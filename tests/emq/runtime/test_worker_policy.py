@@ -32,7 +32,7 @@ class Failing:
         raise ValueError("failed")
 
 
-async def test_each_policy_field_overrides_its_option(jobs: emq.Jobs) -> None:
+async def test_each_policy_field_overrides_its_option(jobs: emq.Queue) -> None:
     handler = Failing(
         once=JobPolicy(max_attempts=1),
         hangs=JobPolicy(timeout_ms=10),
@@ -49,7 +49,7 @@ async def test_each_policy_field_overrides_its_option(jobs: emq.Jobs) -> None:
 
 
 @pytest.mark.parametrize("payload", ["unknown", "wrong"])
-async def test_a_broken_policy_falls_back_to_the_options(jobs: emq.Jobs, payload: str) -> None:
+async def test_a_broken_policy_falls_back_to_the_options(jobs: emq.Queue, payload: str) -> None:
     handler = Failing(wrong={"max_attempts": 1})
     await jobs.enqueue(emq.mint("JOB"), payload)
 

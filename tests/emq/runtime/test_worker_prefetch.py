@@ -31,7 +31,7 @@ class PausingHandler:
 
 
 @pytest.mark.slow
-async def test_slow_handlers_get_no_prefetched_jobs(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
+async def test_slow_handlers_get_no_prefetched_jobs(conn: emq.Connector, jobs: emq.Queue, queue: str) -> None:
     await enqueued(jobs, 8)
     peak = ended = 0
 
@@ -49,7 +49,7 @@ async def test_slow_handlers_get_no_prefetched_jobs(conn: emq.Connector, jobs: e
 
 
 async def test_fast_handlers_get_a_bounded_number_of_prefetched_jobs(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(jobs, 2_000)
     handler = PausingHandler(at=1_000)
@@ -66,7 +66,7 @@ async def test_fast_handlers_get_a_bounded_number_of_prefetched_jobs(
 
 @pytest.mark.usefixtures("always_prefetch")
 async def test_prefetched_job_whose_lease_is_lost_does_not_start(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     ids = await enqueued(jobs, 400)
     handler = PausingHandler(at=150)
@@ -89,7 +89,7 @@ async def test_prefetched_job_whose_lease_is_lost_does_not_start(
 
 
 async def test_a_stopping_worker_completes_or_releases_every_prefetched_batch(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(jobs, 1_000)
     given: list[str] = []

@@ -29,12 +29,12 @@ class FastThenWaitingHandler:
             await self.go.wait()
 
 
-async def attempts_of_waiting(jobs: emq.Jobs) -> dict[str, int]:
+async def attempts_of_waiting(jobs: emq.Queue) -> dict[str, int]:
     return {claim.id: claim.attempt for claim in await jobs.claim_batch(1_000)}
 
 
 @pytest.mark.usefixtures("always_prefetch")
-async def test_stop_releases_unstarted_jobs_while_running_ones_finish(jobs: emq.Jobs) -> None:
+async def test_stop_releases_unstarted_jobs_while_running_ones_finish(jobs: emq.Queue) -> None:
     ids, handler = await enqueued(jobs, 160), FastThenWaitingHandler(100)
     worker = emq.Worker(jobs, handler, options=emq.WorkerOptions(concurrency=2, max_attempts=1, prefetch=400))
     async with running(worker):
@@ -50,7 +50,7 @@ async def test_stop_releases_unstarted_jobs_while_running_ones_finish(jobs: emq.
 
 @pytest.mark.slow
 @pytest.mark.realtime
-async def test_jobs_prefetched_behind_slow_ones_go_to_an_idle_worker(jobs: emq.Jobs) -> None:
+async def test_jobs_prefetched_behind_slow_ones_go_to_an_idle_worker(jobs: emq.Queue) -> None:
     await enqueued(jobs, 160)
     slow, fast = FastThenWaitingHandler(100), FastThenWaitingHandler(1_000)
     options = emq.WorkerOptions(concurrency=2, max_attempts=1, prefetch=400)
@@ -63,7 +63,7 @@ async def test_jobs_prefetched_behind_slow_ones_go_to_an_idle_worker(jobs: emq.J
 
 
 @pytest.mark.usefixtures("always_prefetch")
-async def test_an_urgent_job_overtakes_prefetched_ones_and_the_rest_keep_their_order(jobs: emq.Jobs) -> None:
+async def test_an_urgent_job_overtakes_prefetched_ones_and_the_rest_keep_their_order(jobs: emq.Queue) -> None:
     urgent, ids, handler = emq.mint("JOB"), await enqueued(jobs, 160), FastThenWaitingHandler(100)
     worker = emq.Worker(jobs, handler, options=emq.WorkerOptions(concurrency=1))
     async with running(worker):
@@ -81,7 +81,7 @@ async def test_an_urgent_job_overtakes_prefetched_ones_and_the_rest_keep_their_o
 @pytest.mark.slow
 @pytest.mark.parametrize(("prefetch", "batch", "max_held"), [(0, 1, 2), (5, 1, 7), (9, 10, 20), (25, 10, 40)])
 async def test_prefetch_option_limits_the_number_of_waiting_jobs(
-    jobs: emq.Jobs, prefetch: int, batch: int, max_held: int
+    jobs: emq.Queue, prefetch: int, batch: int, max_held: int
 ) -> None:
     await enqueued(jobs, 200)
     held: list[int] = []
@@ -101,7 +101,7 @@ async def test_prefetch_option_limits_the_number_of_waiting_jobs(
 @pytest.mark.parametrize("how", ["stop", "cancel"])
 @pytest.mark.parametrize("cleanup", ["raises", "returns", "fails"])
 async def test_an_interrupted_job_is_released_and_its_token_fenced(
-    jobs: emq.Jobs, how: str, cleanup: str
+    jobs: emq.Queue, how: str, cleanup: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
     started: list[emq.HeldJob] = []
@@ -149,7 +149,7 @@ async def test_cancelling_stops_a_running_job_without_waiting_for_a_lease_extens
 
 
 @pytest.mark.usefixtures("always_prefetch")
-async def test_a_cancelled_job_that_was_prefetched_does_not_start(jobs: emq.Jobs) -> None:
+async def test_a_cancelled_job_that_was_prefetched_does_not_start(jobs: emq.Queue) -> None:
     ids, handler = await enqueued(jobs, 110), FastThenWaitingHandler(100)
     async with running(emq.Worker(jobs, handler, options=emq.WorkerOptions(concurrency=1))) as worker:
         await until(lambda: len(handler.started) == 101 and worker.stats.held == 10)
@@ -164,7 +164,7 @@ async def test_a_cancelled_job_that_was_prefetched_does_not_start(jobs: emq.Jobs
 
 
 async def test_jobs_start_even_if_the_event_loop_always_lags(
-    jobs: emq.Jobs, monkeypatch: pytest.MonkeyPatch
+    jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("emq.worker.running.dispatcher.MAX_WAIT_S", MAX_WAIT_S / 100)
     await enqueued(jobs, 2)

@@ -17,7 +17,7 @@ from tests.support.waiting import running, until
 
 
 async def test_stop_does_not_wait_for_busy_handler_threads(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     # Enough handlers to occupy every thread of the default executor.
     await enqueued(jobs, 40)
@@ -42,7 +42,7 @@ async def test_stop_does_not_wait_for_busy_handler_threads(
 
 @pytest.mark.slow
 async def test_failing_backoff_function_neither_stops_the_worker_nor_strands_jobs(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     ids = await enqueued(jobs, 5)
     given: list[str] = []
@@ -63,7 +63,7 @@ async def test_failing_backoff_function_neither_stops_the_worker_nor_strands_job
         await until(lambda: all(given.count(id) >= 2 for id in ids))
 
 
-async def test_backoff_may_return_a_float(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
+async def test_backoff_may_return_a_float(conn: emq.Connector, jobs: emq.Queue, queue: str) -> None:
     await enqueued(jobs, 1)
 
     async def each(job: emq.HeldJob) -> None:
@@ -78,7 +78,7 @@ async def test_backoff_may_return_a_float(conn: emq.Connector, jobs: emq.Jobs, q
 
 
 async def test_a_finished_job_keeps_its_lease_until_it_is_settled(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
+    conn: emq.Connector, jobs: emq.Queue, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # Eight handlers block the event loop in turn, for longer than a lease in total. Meanwhile, no job is settled.
     monkeypatch.setattr("emq.worker.running.loop_guard.BLOCKED_THRESHOLD_S", 3_600)
@@ -88,7 +88,7 @@ async def test_a_finished_job_keeps_its_lease_until_it_is_settled(
     async def rival() -> None:
         """Imitate another worker, a fifth of a lease later: reap, then claim whatever is pending."""
         async with await emq.connect(conn.url) as own:
-            theirs = emq.Jobs(own, queue)
+            theirs = emq.Queue(own, queue)
             await age_on_server(theirs, 120)
             await theirs.reap()
             taken.extend(await theirs.claim_batch(8))
@@ -108,7 +108,7 @@ async def test_a_finished_job_keeps_its_lease_until_it_is_settled(
 
 
 async def test_a_worker_cancelled_twice_leaves_nothing_running(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(jobs, 1)
     handler_started, cleanup_started = asyncio.Event(), asyncio.Event()
@@ -150,7 +150,7 @@ async def test_stop_is_bounded_by_the_grace_period_when_the_server_hangs(
     # One job is running, and a claim with a long timeout is in flight to a frozen server.
     monkeypatch.setattr("emq.connection.connector._BLOCK_MARGIN_S", 2.0)
     async with await emq.connect(own_real_server.url + "&socket_timeout=2") as conn:
-        jobs, go, claiming = emq.Jobs(conn, queue), asyncio.Event(), asyncio.Event()
+        jobs, go, claiming = emq.Queue(conn, queue), asyncio.Event(), asyncio.Event()
         await enqueued(jobs, 1)
         claim_any = emq.Lanes.claim_any_and_look
 
@@ -190,7 +190,7 @@ class UnprintableError(Exception):
 
 @pytest.mark.parametrize("error", [UnprintableError(), GeneratorExit()], ids=["no words", "GeneratorExit"])
 async def test_unprintable_exception_or_generator_exit_retries_the_job(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, error: BaseException
+    conn: emq.Connector, jobs: emq.Queue, queue: str, error: BaseException
 ) -> None:
     await enqueued(jobs, 1)
 

@@ -85,7 +85,7 @@ async def test_releasing_a_job_does_not_erase_an_earlier_expired_lease(make: Mak
 async def test_a_requeued_dead_letter_runs_once_more(make: Maker, older_worker: bool) -> None:
     id = (await make.reaped()).id
     await calls_of(make.jobs)
-    assert await make.field(id, "excused") is None  # a requeue by 0.2.0 would not clear it
+    assert await make.field(id, "excused") is None  # a requeue by EchoMQ would not clear it
     if older_worker:
         await make.conn.command("HSET", make.keys.job(id), "excused", 1)
 

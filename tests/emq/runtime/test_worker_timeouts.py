@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 
 import emq
+from emq import HeldJob
 from emq.backoff import fixed
 from emq.queue.dead_letters import DeadLetters
-from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.policy import JobPolicy
 from emq.worker.running.slots import apply_policy
@@ -35,7 +35,7 @@ async def hang() -> None:
 
 
 async def test_hung_handler_is_cancelled_and_its_job_retried(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
+    conn: emq.Connector, jobs: emq.Queue, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     (id,) = await enqueued(jobs, 1)
 
@@ -91,7 +91,7 @@ async def test_warnings_name_the_task_and_show_where_its_thread_waits(
 
 
 async def test_job_that_always_hangs_is_dead_lettered_with_a_traceback(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
 
@@ -111,7 +111,7 @@ async def test_job_that_always_hangs_is_dead_lettered_with_a_traceback(
 
 @pytest.mark.usefixtures("no_time_for_cleanup")
 async def test_handler_that_ignores_cancellation_loses_its_job_and_its_slot(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
+    conn: emq.Connector, jobs: emq.Queue, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     first, second = await enqueued(jobs, 2)
     ended, given = asyncio.Event(), list[tuple[str, int]]()
@@ -143,7 +143,7 @@ async def test_handler_that_ignores_cancellation_loses_its_job_and_its_slot(
 
 @pytest.mark.usefixtures("no_time_for_cleanup")
 async def test_handler_that_ignores_cancellation_frees_its_slot_when_its_lease_is_lost(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     lost, next = await enqueued(jobs, 2)
     started, ended = asyncio.Event(), asyncio.Event()
@@ -171,7 +171,7 @@ async def test_handler_that_ignores_cancellation_frees_its_slot_when_its_lease_i
 
 
 async def test_result_returned_after_a_timeout_is_ignored(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await enqueued(jobs, 1)
 
@@ -190,7 +190,7 @@ async def test_result_returned_after_a_timeout_is_ignored(
 
 
 async def test_timeout_can_be_a_function_of_the_claim(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
+    conn: emq.Connector, jobs: emq.Queue, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     # The payload is the timeout: two valid ones, none, and an invalid one.
     ids = [emq.mint("JOB") for _ in range(4)]
@@ -215,7 +215,7 @@ async def test_timeout_can_be_a_function_of_the_claim(
 
 
 async def test_batch_timeout_is_the_longest_of_its_jobs(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Queue, queue: str
 ) -> None:
     await jobs.enqueue_many([(emq.mint("JOB"), "20"), (emq.mint("JOB"), "60")])
 
@@ -233,7 +233,7 @@ async def test_batch_timeout_is_the_longest_of_its_jobs(
 @pytest.mark.slow
 @pytest.mark.parametrize("fault", ["hangs", "blocks"])
 async def test_another_process_takes_over_the_job_of_a_hung_or_blocked_handler(
-    valkey_url: str, conn: emq.Connector, jobs: emq.Jobs, queue: str, tmp_path: Path, fault: str
+    valkey_url: str, conn: emq.Connector, jobs: emq.Queue, queue: str, tmp_path: Path, fault: str
 ) -> None:
     (id,) = await enqueued(jobs, 1)
     how = {
@@ -292,7 +292,7 @@ async def test_blocked_loop_without_a_timeout_fails_its_jobs_after_three_leases(
 
 
 async def test_loop_blocked_for_one_lease_is_logged_and_keeps_its_jobs(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
+    conn: emq.Connector, jobs: emq.Queue, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     await enqueued(jobs, 1)
     caplog.set_level(logging.ERROR)

@@ -53,8 +53,8 @@ class WorkerProcess:
 
 async def _work(url: str, queue: str, notes: Path, how: dict[str, Any]) -> None:
     import emq
+    from emq import HeldJob
     from emq.backoff import fixed
-    from emq.worker.handlers import HeldJob
     from emq.worker.options import WorkerOptions
 
     seconds, blocks = how.pop("seconds", 0.0), how.pop("blocks", False)

@@ -1,8 +1,7 @@
-"""A dataclass or model arrives equal, or its enqueue warns, or it is refused as the previous release refused it."""
+"""A dataclass or model arrives equal, or its enqueue warns, or it is refused."""
 
 import dataclasses
 import itertools
-import json
 import random
 from collections import Counter
 from dataclasses import dataclass, field, make_dataclass
@@ -19,7 +18,7 @@ import emq
 from emq.errors import MalformedArgument
 from tests.emq.tasks.echo_tasks import WARNING, decode, echo
 from tests.support.log_events import records
-from tests.support.releases import VERSION_0_9, import_emq, require
+from tests.support.releases import OLD, import_emq, require
 
 CAMEL = ConfigDict(alias_generator=to_camel)
 serial_numbers = itertools.count()
@@ -112,7 +111,7 @@ def test_a_dataclass_with_aliases_arrives_whole(caplog):
     assert not records(caplog, WARNING)
 
 
-def test_an_aliased_value_that_fails_validation_is_still_sent_with_a_warning(caplog):
+def test_an_aliased_value_that_fails_validation_is_refused():
     @pydantic.dataclasses.dataclass(config=CAMEL)
     class Limited:
         max_rows: Annotated[int, Field(gt=0)] = 1
@@ -120,18 +119,11 @@ def test_an_aliased_value_that_fails_validation_is_still_sent_with_a_warning(cap
     limited = Limited()
     limited.max_rows = -5
 
-    task = echo(list[Limited])
-    payload = task.payload([limited])
-
-    assert json.loads(payload)["arguments"] == {"value": [{"max_rows": -5}]}
-    assert ["-5" in record.getMessage() for record in records(caplog, WARNING)] == [False]
-    with pytest.raises(ValueError, match="greater than 0"):
-        decode(task, payload)
     with pytest.raises(MalformedArgument, match="greater than 0"):
-        echo(Limited, strict=True).payload(limited)
+        echo(list[Limited]).payload([limited])
 
 
-def test_an_aliased_value_that_its_own_constructor_rejects_is_still_refused():
+def test_an_aliased_value_that_its_own_constructor_rejects_is_refused():
     @pydantic.dataclasses.dataclass(config=CAMEL | ConfigDict(validate_by_name=True))
     class Limited:
         max_rows: Annotated[int, Field(gt=0)] = 1
@@ -140,13 +132,13 @@ def test_an_aliased_value_that_its_own_constructor_rejects_is_still_refused():
         echo(Limited).payload({"max_rows": -5})
 
 
-def test_an_aliased_value_whose_validator_crashes_the_second_time_is_still_sent_with_a_warning(caplog):
+def test_an_aliased_value_whose_validator_crashes_the_second_time_is_refused():
     @pydantic.dataclasses.dataclass(config=CAMEL)
     class Filter:
         tag_names: Annotated[list[str], pydantic.BeforeValidator(lambda text: text.split())] = ()
 
-    assert '["a","b"]' in echo(Filter).payload(Filter(tagNames="a b"))
-    assert len(records(caplog, WARNING)) == 1
+    with pytest.raises(MalformedArgument, match="split"):
+        echo(Filter).payload(Filter(tagNames="a b"))
 
 
 def test_a_job_whose_aliased_value_fails_validation_only_in_the_worker_does_not_run(emq_worker):
@@ -184,17 +176,12 @@ def test_a_default_that_would_fail_validation_still_arrives(caplog):
     assert not records(caplog, WARNING)
 
 
-def test_the_refusal_of_an_aliased_dataclass_names_a_setting_that_cures_it():
-    def required(**config):
-        return pydantic.dataclasses.dataclass(
-            make_dataclass("User", [("user_id", int)]), config=CAMEL | config
-        )
+@pytest.mark.parametrize("strict", [False, True])
+def test_a_dataclass_whose_constructor_needs_an_alias_arrives_equal(strict):
+    kind = pydantic.dataclasses.dataclass(make_dataclass("User", [("user_id", int)]), config=CAMEL)
+    task = echo(kind, strict=strict)
 
-    refused, accepted = required(), required(validate_by_name=True)
-    for task, value in [(echo(refused), refused(userId=7)), (echo(Purge, strict=True), Purge(userId=7))]:
-        with pytest.raises(MalformedArgument, match="validate_by_name=True"):
-            task.payload(value)
-    assert echo(accepted, strict=True).payload(accepted(userId=7))
+    assert decode(task, task.payload(kind(userId=7))) == kind(userId=7)
 
 
 @pytest.mark.parametrize(
@@ -293,9 +280,9 @@ def payload_or_none(task, value):
 @pytest.mark.parametrize(
     "seed", [0, *(pytest.param(seed, marks=pytest.mark.thorough) for seed in range(1, 4))]
 )
-def test_a_random_value_arrives_equal_or_warns_or_is_refused_as_before(seed, caplog):
-    require(VERSION_0_9)
-    rng, previous, outcomes = random.Random(seed), import_emq(VERSION_0_9), Counter()
+def test_a_random_value_arrives_equal_or_warns_or_is_refused_and_the_previous_release_agrees(seed, caplog):
+    require(OLD)
+    rng, previous, outcomes = random.Random(seed), import_emq(OLD), Counter()
     for _ in range(80 if seed == 0 else 200):
         kind, value, traits = build(rng)
         annotation, value = rng.choice(CONTAINERS)(kind, value)
@@ -304,15 +291,16 @@ def test_a_random_value_arrives_equal_or_warns_or_is_refused_as_before(seed, cap
         old_payload = payload_or_none(old_task, value)
         caplog.clear()
 
-        # Both releases store the same text, so decoding it with each covers both directions.
-        payload = payload_or_none(task, value)
-        assert payload == old_payload, (value, traits)
-        if payload is None:
+        if (payload := payload_or_none(task, value)) is None:
+            assert old_payload is None, (value, traits)
             outcomes["refused"] += 1
             continue
-        is_equal, was_equal = decode(task, payload) == value, decode(old_task, payload) == value
+        # Both releases store the same text, so decoding it with each covers both directions.
+        assert old_payload in (payload, None), (value, traits)
+        is_equal = decode(task, payload) == value
+        assert (decode(old_task, payload) == value) == is_equal, (value, traits)
         assert len(records(caplog, WARNING)) == (not is_equal), (value, traits)
-        assert is_equal or (not was_equal and traits & {"serial", "prefix", "validator"}), (value, traits)
-        outcomes["warned" if not is_equal else "equal" if was_equal else "corrected"] += 1
+        assert is_equal or traits & {"serial", "prefix", "validator"}, (value, traits)
+        outcomes["equal" if is_equal else "warned"] += 1
 
-    assert outcomes.keys() == {"refused", "warned", "equal", "corrected"}
+    assert outcomes.keys() == {"refused", "warned", "equal"}

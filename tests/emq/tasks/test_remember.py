@@ -13,7 +13,7 @@ import sqlalchemy as sa
 import emq
 from emq.errors import MalformedArgument
 from tests.support.log_events import records
-from tests.support.releases import OLD, VERSION_0_9, import_emq, require
+from tests.support.releases import OLD, import_emq, require
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
@@ -49,12 +49,10 @@ async def minutes_left(jobs, id) -> tuple[int, int]:
     return -(-max(id_ms - linger_ms, 0) // MINUTE_MS), -(-id_ms // MINUTE_MS)
 
 
-# In 0.9.0, a task cannot set how long its results are kept.
-@pytest.mark.parametrize("old", [OLD, VERSION_0_9], ids=lambda release: release.version)
-async def test_tasks_of_one_batch_keep_their_results_for_different_times_and_an_earlier_release_reads_them(
-    app, jobs, old
+async def test_tasks_of_one_batch_keep_their_results_for_different_times_and_the_previous_release_reads_them(
+    app, jobs
 ):
-    require(old)
+    require(OLD)
     tasks = [declare(app, jobs, "report", remember=DAY), declare(app, jobs, "ping", remember=2 * MINUTE)]
     tasks.append(declare(app, jobs, "usual"))
     report, ping, usual = await app.aenqueue_many(task.prepare() for task in tasks)
@@ -66,7 +64,7 @@ async def test_tasks_of_one_batch_keep_their_results_for_different_times_and_an_
         (2, 5),
         (5, 5),
     ]
-    previous = import_emq(old)
+    previous = import_emq(OLD)
     async with previous.connect(jobs.conn.url) as conn:
         queue = conn.queue(jobs.name)
         assert [await queue.result(each.id) for each in (report, ping)] == [b'"report"', b'"ping"']
