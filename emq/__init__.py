@@ -34,7 +34,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 from .backoff import Backoff, doubling, exponential, fixed, full_jitter
-from .connection.connector import Connector, connect
+from .client import connect
 from .errors import (
     Cancelled,
     Closed,
@@ -66,6 +66,7 @@ from .errors import (
 )
 from .ids import BrandedId, Minter, encode, group, group_number, is_valid, mint, mint_many, parse, set_node
 from .keys import Keyspace, slot
+from .queue.connector import Connector
 from .queue.events import Event, Events
 from .queue.jobs import Queue, send_until_landed
 from .queue.lanes import Lanes
@@ -88,24 +89,29 @@ from .results import (
     Verdict,
 )
 from .scripts import Script
-from .worker.job import HeldJob
-from .worker.leasing.lease import Lease
-from .worker.leasing.lease_keeper import LeaseKeeper
-from .worker.options import LeaseStats, WorkerOptions, WorkerStats
-from .worker.worker import Worker
 
 if TYPE_CHECKING:
     from . import metrics, sync
     from . import sqlalchemy as sqlalchemy  # not in __all__, because it needs an extra
-    from .app import App, AppTask, PreparedCall, SyncJob, SyncTaskHandle, Task, TaskHandle, from_thread, task
-    from .app.running.apps import tasks
+    from .app.app_task import AppTask
+    from .app.application import App
+    from .app.handles import SyncTaskHandle, TaskHandle
+    from .app.job import HeldJob
+    from .app.lease import Lease
+    from .app.prepared import PreparedCall
+    from .app.sync_job import SyncJob
     from .embedded.server import EmbeddedServer
     from .monitoring.metrics import Metric
+    from .monitoring.stats import LeaseStats, WorkerStats
     from .queue.admin import Admin
     from .queue.dead_letters import DeadLetters
     from .queue.flows import Child, Flow
     from .queue.repair import Orphan
     from .queue.views import Ages, DeadLetter, Failure, State, Throughput
+    from .worker.leasing.lease_keeper import LeaseKeeper
+    from .worker.options import WorkerOptions
+    from .worker.tasks.apps import tasks
+    from .worker.worker import Worker
 
 __version__ = "0.12.0"  # the Codemojex game reports this version too
 
@@ -184,7 +190,6 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "Stale",
     "State",
     "SyncTaskHandle",
-    "Task",
     "TaskHandle",
     "Throughput",
     "Unreachable",
@@ -199,7 +204,6 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "doubling",
     "encode",
     "fixed",
-    "from_thread",
     "full_jitter",
     "group_number",
     "is_valid",
@@ -210,44 +214,55 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "set_node",
     "slot",
     "sync",
-    "task",
     "tasks",
 ]
 
-# Imported on first use, because most producers and workers do not need them.
+# Imported on first use, so that a program loads only the parts that it uses.
 _LAZY_IMPORTS = {
     "Admin": "queue.admin",
     "Ages": "queue.views",
-    "App": "app",
-    "AppTask": "app",
+    "App": "app.application",
+    "AppTask": "app.app_task",
     "Child": "queue.flows",
     "DeadLetter": "queue.views",
     "DeadLetters": "queue.dead_letters",
     "EmbeddedServer": "embedded.server",
     "Failure": "queue.views",
     "Flow": "queue.flows",
+    "HeldJob": "app.job",
+    "Lease": "app.lease",
+    "LeaseKeeper": "worker.leasing.lease_keeper",
+    "LeaseStats": "monitoring.stats",
     "Metric": "monitoring.metrics",
     "Orphan": "queue.repair",
-    "PreparedCall": "app",
+    "PreparedCall": "app.prepared",
     "State": "queue.views",
-    "SyncJob": "app",
-    "SyncTaskHandle": "app",
-    "Task": "app",
-    "TaskHandle": "app",
+    "SyncJob": "app.sync_job",
+    "SyncTaskHandle": "app.handles",
+    "TaskHandle": "app.handles",
     "Throughput": "queue.views",
-    "from_thread": "app",
+    "Worker": "worker.worker",
+    "WorkerOptions": "worker.options",
+    "WorkerStats": "monitoring.stats",
     "metrics": "metrics",
     "sqlalchemy": "sqlalchemy",
     "sync": "sync",
-    "task": "app",
-    "tasks": "app.running.apps",
+    "tasks": "worker.tasks.apps",
+}
+
+# What to use instead of a name that a reader may expect.
+_ADVICE = {
+    "from_thread": "annotate the job of a def task as emq.SyncJob, whose methods block, and call a task's enqueue()",
+    "task": "create app = emq.App(), and decorate the function with @app.task",
+    "Task": "the class of a task is emq.AppTask",
 }
 
 if not TYPE_CHECKING:  # hide `__getattr__`, or type checkers would accept any name imported from emq
 
     def __getattr__(name: str) -> object:
         if name not in _LAZY_IMPORTS:
-            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+            advice = f"; {_ADVICE[name]}" if name in _ADVICE else ""
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}{advice}")
         module = import_module(f".{_LAZY_IMPORTS[name]}", __name__)
         return globals().setdefault(name, getattr(module, name, module))
 

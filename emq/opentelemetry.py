@@ -15,12 +15,12 @@ from typing import Any
 from opentelemetry import propagate, trace
 from opentelemetry.context import Context
 
+from .app.job import HeldJob
 from .ids import parse
 from .queue.dead_letter_log import task_name
 from .queue.validation import encode_payload
 from .results import Again, Dead, Later
 from .support.trace_context import ENVELOPE_PREFIX, read_carrier, without_envelope
-from .worker.job import HeldJob
 
 
 def enveloped(payload: str | bytes) -> bytes:

@@ -12,7 +12,7 @@ from codemojex.monitoring.parts import Parts
 from codemojex.store.heartbeats import Role
 from codemojex.store.indexes import INDEX_ADVICE
 from emq.monitoring.display import format_age, format_count
-from emq.worker.options import WorkerStats
+from emq.monitoring.stats import WorkerStats
 
 if TYPE_CHECKING:
     from codemojex.bot.polling import Poller

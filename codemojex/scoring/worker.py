@@ -29,7 +29,7 @@ from codemojex.store.statements import chunks
 from codemojex.telemetry.histogram import Histogram
 from codemojex.telemetry.logs import id_fields, is_tracing
 from emq import mint
-from emq.worker.options import WorkerStats
+from emq.monitoring.stats import WorkerStats
 
 log = structlog.get_logger(__name__)
 

@@ -7,17 +7,16 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, overload
 
 from .. import sync
-from ..backoff import Backoff
 from ..durations import Duration
 from ..errors import MalformedArgument
 from ..keys import Keyspace
 from ..queue.outgoing import send_one
 from ..queue.send_options import SendOptions
 from ..support.trace_context import with_trace
-from ..worker.job import HeldJob
 from .celery_hints import CALL_OPTIONS, TASK_ATTRIBUTES, getattr_with, refusing_options
-from .definition import BaseTask
+from .definition import TaskDefinition
 from .handles import SyncTaskHandle, TaskHandle
+from .job import HeldJob
 from .options import TaskOptions
 from .prepared import PreparedCall
 from .sync_job import SyncJob
@@ -65,7 +64,7 @@ class AppSender(Generic[P, R]):
             return self.prepare(*args, **kwargs).enqueue()
         task, options = self._task, self._options
         queue, payload = task._queue_of(self._chosen_queue), with_trace(task.arguments.encode(args, kwargs))
-        id, duplicate = queue._enqueue(send_one, payload, options, resends=True, attempts=task.attempts)
+        id, duplicate = queue._enqueue(send_one, payload, options, attempts=task.attempts)
         return SyncTaskHandle(queue, id, task.decode_result, duplicate)
 
     async def aenqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskHandle[R]:
@@ -75,7 +74,7 @@ class AppSender(Generic[P, R]):
         task, options = self._task, self._options
         queue, payload = task._queue_of(self._chosen_queue), with_trace(task.arguments.encode(args, kwargs))
         id, duplicate = await queue.acall(
-            lambda queue: send_one(queue, payload, options, resends=True, attempts=task.attempts)
+            lambda queue: send_one(queue, payload, options, attempts=task.attempts)
         )
         return TaskHandle(queue, id, task.decode_result, duplicate)
 
@@ -89,7 +88,7 @@ class AppSender(Generic[P, R]):
         return PreparedCall(self._task, payload, self._options, self._transaction, self._chosen_queue)
 
 
-class AppTask(BaseTask[CallParams, P, R], AppSender[P, R]):
+class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
     """A task that knows its queue. Create one with `App.task`.
 
     Attributes:
@@ -99,30 +98,13 @@ class AppTask(BaseTask[CallParams, P, R], AppSender[P, R]):
         must_finish: whether a stopping worker waits for it.
     """
 
-    app: App
-    queue_name: str
-    scheduling: TaskOptions
-    must_finish: bool
-
-    def __init__(
-        self,
-        function: Callable[CallParams, Awaitable[R]] | Callable[CallParams, R],
-        *,
-        name: str | None = None,
-        attempts: int | None = None,
-        timeout: Duration | None = None,
-        backoff: Duration | Backoff | None = None,
-        process: bool = False,
-        strict: bool = False,
-        **app_options: Any,
-    ) -> None:
-        BaseTask.__init__(self, function, name, attempts, timeout, backoff, process, strict, **app_options)
+    def __init__(self, app: App, function: Callable[CallParams, Any], **options: Any) -> None:
+        TaskDefinition.__init__(self, function, **options)
         AppSender.__init__(self, self, SendOptions(lane=self.options.lane))
-        self.queue_name, self.must_finish, self.scheduling = (
-            self.options.queue,
-            self.options.finish,
-            self.options,
-        )
+        self.app: App = app
+        self.queue_name: str = self.options.queue
+        self.scheduling: TaskOptions = self.options
+        self.must_finish: bool = self.options.finish
 
     @property
     def queue(self) -> sync.Queue:

@@ -21,13 +21,12 @@ from ..keys import Keyspace
 from ..outbox.store import AppOutbox
 from ..support.background import is_async
 from ..support.signatures import signature
-from ..worker.job import HeldJob
-from ..worker.options import Lifespan, require_lifespan
-from ..worker.workload import all_apps, unadopted_apps
 from .app_task import AppDecorator, AppTask
 from .celery_hints import APP_ATTRIBUTES, TASK_OPTIONS, advice_for, getattr_with
 from .handles import SyncTaskHandle, TaskHandle
 from .hooks import require_same_parameters
+from .job import HeldJob
+from .lifespan import Lifespan, require_lifespan
 from .names import TaskNames
 from .options import TaskOptions
 from .prepared import PreparedCall, aenqueue_calls, enqueue_calls, log_refusals, require_calls
@@ -42,7 +41,7 @@ R = TypeVar("R")
 
 AppMiddleware: TypeAlias = (
     Callable[[HeldJob, Callable[[HeldJob], Awaitable[object]]], Awaitable[object]]
-    | Callable[[HeldJob], AbstractContextManager[object]]
+    | Callable[[SyncJob], AbstractContextManager[object]]
 )
 
 _OPTIONS = [field.name for field in fields(TaskOptions)]
@@ -72,7 +71,7 @@ class App:
             and exits it after its last. Tasks read the yielded value as ``job.state``.
         middleware: functions that wrap each job, outermost first. An ``async (job, call_next)`` function runs on the
             worker's event loop, and what it returns or raises is the job's outcome. A plain ``(job)`` function returns
-            a context manager, which is entered after those, in the thread that runs the task.
+            a context manager, which is entered after those, in the thread that runs the task. It receives a `SyncJob`.
         outbox: an `emq.sqlalchemy.Outbox`, which lets tasks be enqueued in a transaction.
 
     An app factory can assign all of these later: the URL until first use, and the others until a worker starts.
@@ -101,8 +100,6 @@ class App:
         self.middleware: list[AppMiddleware] = list(middleware)
         self.outbox: AppOutbox | None = outbox
         check_app(self)
-        all_apps.add(self)
-        unadopted_apps[self] = _creates_jobs
 
     if not TYPE_CHECKING:
         __getattr__ = getattr_with(APP_ATTRIBUTES)
@@ -141,13 +138,6 @@ class App:
         Calling this at import tells ``emq work`` that a queue which no task uses is not a misspelling.
         """
         return self._queues.get(name) or self._queues.setdefault(name, self._producer.queue(name))
-
-    def _sends_calls_to(self, queue: str) -> bool:
-        # The queues of `App.queue` do not count, because a program may use them to enqueue raw payloads.
-        # The tasks are copied, because another thread may be importing more of them.
-        return queue in self._chosen_queues or any(
-            task.queue_name == queue for task in [*self._tasks.values()]
-        )
 
     @cached_property
     def _producer(self) -> sync.Producer:
@@ -211,7 +201,6 @@ class App:
         function: Callable[..., Any] | None = None,
         *,
         queue: str = "default",
-        finish: bool = False,
         **options: Any,
     ) -> Any:
         """Turn a function into an `AppTask` of this app.
@@ -260,8 +249,7 @@ class App:
             )
 
         def decorate(function: Callable[..., Any]) -> AppTask[..., ..., Any]:
-            task: AppTask[..., ..., Any] = AppTask(function, queue=queue, finish=finish, **options)
-            task.app = self
+            task: AppTask[..., ..., Any] = AppTask(self, function, queue=queue, **options)
             if hook is not None:
                 require_same_parameters(task, hook)
             self._names.claim(task.function, task.options)
@@ -290,10 +278,3 @@ def check_app(app: App) -> None:
                 "a middleware must be an async function of (job, call_next), or a function of (job) that returns a "
                 f"context manager, as with @contextlib.contextmanager, not {layer!r:.80}"
             )
-
-
-def _creates_jobs(app: App, queue: str) -> bool:
-    """Return whether a worker creates jobs in this queue, from the app's outbox or from a schedule."""
-    return any(
-        app.outbox or task.options.is_periodic for task in app.tasks.values() if task.queue_name == queue
-    )

@@ -15,13 +15,13 @@ from typing import Any
 
 from ..errors import MalformedArgument
 from ..results import Dead
-from ..support.background import is_async
 from ..support.signatures import signature
 from ..support.trace_context import TASK_PREFIX, without_envelope
-from ..worker.job import HeldJob
 from .annotations import resolve
 from .celery_hints import MISPLACED_OPTIONS, advice_for
 from .codec import Codec, dumps
+from .job import HeldJob
+from .job_parameters import job_class, require_usable_job
 from .standard_types import Parameters
 from .sync_job import SyncJob
 
@@ -61,7 +61,6 @@ class Arguments:
     Attributes:
         parameters: the decoder for the arguments.
         job_parameters: the names of the parameters that are annotated with `HeldJob` or `SyncJob`.
-        takes_sync_job: whether they are annotated with `SyncJob`.
 
     Raises:
         MalformedArgument: an annotation cannot be resolved or is not supported.
@@ -77,7 +76,8 @@ class Arguments:
         self._full_signature = signature(function)
         self._codecs: dict[str, Codec] = {}
         self.job_parameters: list[str] = []
-        self.takes_sync_job: bool = False
+        self._job_class = job_class(function)
+        require_usable_job(function, name)  # an annotation may not have been resolvable at the definition
         serialized_params, required_names = [], set()
         for param in self._full_signature.parameters.values():
             subject = f"argument {param.name!r} of task {name}"
@@ -87,11 +87,8 @@ class Arguments:
                 raise MalformedArgument(
                     f"cannot resolve the type of {subject}: {error}; import it in the task's module at run time"
                 ) from error
-            if hint is SyncJob and is_async(function):
-                raise MalformedArgument(f"{subject} must be an emq.HeldJob, because the task is async")
             if hint is HeldJob or hint is SyncJob:
                 self.job_parameters.append(param.name)
-                self.takes_sync_job |= hint is SyncJob
                 continue
             if param.kind is Parameter.VAR_POSITIONAL:
                 hint = GenericAlias(tuple, (hint, ...))
@@ -178,7 +175,7 @@ class Arguments:
     def call(self, job: HeldJob | None, values: Mapping[str, object]) -> Any:
         """Call the function with decoded arguments, and with the job if it takes one."""
         if self.job_parameters:
-            job = SyncJob.of(job) if job and self.takes_sync_job else job
+            job = job and self._job_class._make(job)
             values = {**values, **dict.fromkeys(self.job_parameters, job)}
         if self._by_keyword:
             return self._function(**values)

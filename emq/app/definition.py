@@ -1,45 +1,33 @@
-"""The `Task` class: a function, its options, and the methods that turn a call into a job."""
+"""`TaskDefinition`: a function, its options, and the methods that turn a call into a payload."""
 
 from __future__ import annotations
 
-import contextlib
 import functools
 import inspect
-from collections.abc import Awaitable, Callable, Mapping
-from datetime import datetime
+from collections.abc import Awaitable, Callable
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, cast, overload
+from typing import Any, Generic, ParamSpec, TypeVar, cast
 
 from ..backoff import Backoff
-from ..durations import Duration
 from ..errors import MalformedArgument
 from ..ids import mint
-from ..queue.jobs import Queue
-from ..queue.send_options import SendOptions
 from ..support.background import is_async
 from ..support.signatures import signature
 from ..support.trace_context import with_trace
-from ..worker.job import HeldJob
 from .arguments import Arguments
-from .handles import SyncTaskHandle, TaskHandle
+from .job import HeldJob
+from .job_parameters import job_class, require_usable_job
 from .options import TaskOptions
 from .returns import Returns
-from .running.runner import Runner
-from .sender import Sender, require_sync
 from .standard_types import Parameters
-from .sync_calls import call_checked, stand_in_loop
-from .sync_job import SyncJob
-
-if TYPE_CHECKING:
-    from .. import sync
 
 CallParams = ParamSpec("CallParams")
 EnqueueParams = ParamSpec("EnqueueParams")
 R = TypeVar("R")
 
 
-class BaseTask(Generic[CallParams, EnqueueParams, R]):
-    """A function whose calls can be encoded as jobs. Its subclasses differ in how they enqueue them.
+class TaskDefinition(Generic[CallParams, EnqueueParams, R]):
+    """A function whose calls can be encoded as jobs. `emq.AppTask` adds the methods that enqueue them.
 
     Attributes:
         function: the undecorated function.
@@ -50,9 +38,7 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
         strict: whether an argument that would not round-trip is rejected instead of converted.
     """
 
-    def __init__(
-        self, function: Callable[CallParams, Any], name: str | None, *options: Any, **app_options: Any
-    ) -> None:
+    def __init__(self, function: Callable[CallParams, Any], name: str | None = None, **options: Any) -> None:
         if (
             not callable(function)
             or inspect.isgeneratorfunction(function)
@@ -60,9 +46,11 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
         ):
             raise MalformedArgument(
                 f"a task must be a regular or async function, not {function!r:.80}; pass options by keyword, as in "
-                "@emq.task(name='send')"
+                "@app.task(name='send')"
             )
-        if isinstance(function, BaseTask):  # the same function under another name, or with other options
+        if isinstance(
+            function, TaskDefinition
+        ):  # the same function under another name, or with other options
             function = function.function
         # Copy the function's attributes, except those that would hide the task's methods.
         attributes = getattr(function, "__dict__", {})
@@ -70,7 +58,7 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
         functools.update_wrapper(self, function, updated=())
         self.function: Callable[CallParams, Any] = function
         self.name: str = str(getattr(function, "__name__", type(function).__name__)) if name is None else name
-        self.options: TaskOptions = TaskOptions(self.name, *options, **app_options)
+        self.options: TaskOptions = TaskOptions(self.name, **options)
         # A test can patch these, so they take precedence over `options`.
         self.attempts: int | None = self.options.attempts
         self.timeout_ms: int | None = self.options.timeout_ms
@@ -78,6 +66,7 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
         self.process: bool = self.options.process
         self.strict: bool = self.options.strict
         self.is_async: bool = is_async(function)
+        require_usable_job(function, self.name)
 
     def __repr__(self) -> str:
         return f"<Task {self.name}{signature(self.function)}>"
@@ -85,21 +74,14 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
     def __call__(self, *args: CallParams.args, **kwargs: CallParams.kwargs) -> Awaitable[R]:
         """Call the function directly, without a queue.
 
-        A plain ``def`` task can be given a job from `emq.testing.held_job`, whichever kind of job it takes.
+        A plain ``def`` task that is given a job from `emq.testing.held_job` receives it as an `emq.SyncJob`.
         """
-        jobs = [value for value in (*args, *kwargs.values()) if type(value) is HeldJob]
-        if self.is_async or not jobs:
-            return cast("Awaitable[R]", self.function(*args, **kwargs))
-        if not jobs[0].records.is_local:
-            return cast("Awaitable[R]", self._call_with_job(args, kwargs))
-        with stand_in_loop():
-            return cast("Awaitable[R]", call_checked(lambda: self._call_with_job(args, kwargs), self.name))
+        call_args: Any = map(self._adapt, args)
+        call_kwargs: Any = {name: self._adapt(value) for name, value in kwargs.items()}
+        return cast("Awaitable[R]", self.function(*call_args, **call_kwargs))
 
-    def _call_with_job(self, args: Any, kwargs: Any) -> Any:
-        with contextlib.suppress(MalformedArgument):  # a direct call needs no supported annotations
-            if self.arguments.takes_sync_job:
-                args, kwargs = map(_as_sync_job, args), {name: _as_sync_job(kwargs[name]) for name in kwargs}
-        return self.function(*args, **kwargs)
+    def _adapt(self, argument: object) -> object:
+        return job_class(self.function)._make(argument) if type(argument) is HeldJob else argument
 
     def job(self, *args: EnqueueParams.args, **kwargs: EnqueueParams.kwargs) -> tuple[str, str]:
         """Return a call as a new ``(id, payload)`` pair, for ``enqueue_many`` and flows.
@@ -127,10 +109,6 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
         value: R = self.returns.decode(stored)
         return value
 
-    async def run(self, job: HeldJob, arguments: Mapping[str, object]) -> object:
-        """Call the function for ``job`` in this process, and return its result."""
-        return await Runner(self).call(job, arguments)
-
     @property
     def parameters(self) -> Parameters:
         """The parameters that a caller passes, with their decoders."""
@@ -147,75 +125,3 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
     def returns(self) -> Returns:
         """The object that encodes and decodes the task's return value."""
         return Returns(self.function, self.name)
-
-
-class Task(BaseTask[CallParams, EnqueueParams, R], Sender[EnqueueParams, R]):
-    """A task that can be enqueued in any queue. Create one with `emq.task`, which lists the options."""
-
-    def __init__(
-        self,
-        function: Callable[CallParams, Awaitable[R]] | Callable[CallParams, R],
-        *,
-        name: str | None = None,
-        attempts: int | None = None,
-        timeout: Duration | None = None,
-        backoff: Duration | Backoff | None = None,
-        process: bool = False,
-        strict: bool = False,
-        **app_options: Any,
-    ) -> None:
-        if app_options:
-            raise TypeError(f"only the task of an emq.App can have the option {min(app_options)!r}")
-        BaseTask.__init__(self, function, name, attempts, timeout, backoff, process, strict)
-        Sender.__init__(self, self, SendOptions())
-
-    def using(
-        self,
-        *,
-        delay: Duration | None = None,
-        at: datetime | None = None,
-        id: str | None = None,
-        key: str | None = None,
-        ttl: Duration | None = None,
-        debounce: Duration | None = None,
-        lane: str | None = None,
-    ) -> Sender[EnqueueParams, R]:
-        """Set options for an enqueue: ``await send.using(delay=timedelta(hours=1)).enqueue(queue, "Ada")``.
-
-        Args:
-            delay: run the job after this delay.
-            at: run the job at this time, which must include a time zone.
-            id: the job id, from ``emq.mint("JOB")``. Enqueueing the same id again does not create a second job.
-            key: a deduplication key, such as ``invoice:42``. Only one unfinished job can hold the key at a time.
-            ttl: hold the key for this duration, whether or not its job has finished.
-            debounce: run only the last call with this key, once this duration has passed without another call.
-            lane: the group whose lane the job waits in, from `emq.group`.
-
-        Raises:
-            MalformedArgument: an option is invalid, or ``key`` is combined with ``delay`` or ``at``.
-        """
-        return Sender(self, SendOptions.parse(delay, at, id, key, ttl, debounce, lane))
-
-    @overload
-    def handle(self, queue: Queue, id: str) -> TaskHandle[R]: ...
-
-    @overload
-    def handle(self, queue: sync.Queue, id: str) -> SyncTaskHandle[R]: ...
-
-    def handle(self, queue: Queue | sync.Queue, id: str) -> TaskHandle[R] | SyncTaskHandle[R]:
-        """Return a handle for an existing job of this task. This does not contact the server."""
-        if isinstance(queue, Queue):
-            return TaskHandle(queue, id, self.decode_result)
-        return SyncTaskHandle(require_sync(queue), id, self.decode_result)
-
-
-class SyncTask(Task[CallParams, EnqueueParams, R]):
-    """A task made from a plain ``def`` function. Only its type hints differ: a direct call is not awaited."""
-
-    if TYPE_CHECKING:
-
-        def __call__(self, *args: CallParams.args, **kwargs: CallParams.kwargs) -> R: ...  # type: ignore[override]
-
-
-def _as_sync_job(argument: object) -> object:
-    return SyncJob.of(argument) if type(argument) is HeldJob else argument

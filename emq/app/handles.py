@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from functools import cache
-from typing import TYPE_CHECKING, Generic, Self, TypeVar, cast
+from typing import TYPE_CHECKING, Generic, Self, TypeVar
 
 from ..durations import Duration, to_ms
 from ..keys import Keyspace
@@ -15,25 +15,23 @@ from ..queue.jobs import Queue
 from ..queue.validation import raise_if_refused
 from ..results import Refused
 from ..support.background import run_now
-from ..worker.running.slots import current_queue
 from .celery_hints import HANDLE_ATTRIBUTES, getattr_with
+from .running_job import current_queue
 
 if TYPE_CHECKING:
     from .. import sync
     from ..queue.views import State
 
 R = TypeVar("R", covariant=True)
-T = TypeVar("T")
-Q = TypeVar("Q", bound="Queue | sync.Queue")
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
-class _Handle(Generic[R, Q]):
+class _Handle(Generic[R]):
     """The base class of the async and blocking handles.
 
     Attributes:
-        id: the job id. ``task.handle(queue, id)`` creates another handle from it, in any process.
+        id: the job id. ``task.handle(id)`` creates another handle from it, in any process.
         duplicate: whether the enqueue found an existing job with this id or key, and created none.
         refused: why `emq.App.enqueue_many` could not enqueue the call, or ``None``.
     """
@@ -41,7 +39,9 @@ class _Handle(Generic[R, Q]):
     refused: Refused | None = None
     _tracker: Tracker | None = None
 
-    def __init__(self, queue: Q, id: str, decode: Callable[[bytes], R], duplicate: bool = False) -> None:
+    def __init__(
+        self, queue: sync.Queue, id: str, decode: Callable[[bytes], R], duplicate: bool = False
+    ) -> None:
         self._queue = queue
         self.id: str = id
         self.duplicate: bool = duplicate
@@ -60,29 +60,26 @@ class _Handle(Generic[R, Q]):
             _warn_of_deadlock(queue)
 
 
-class TaskHandle(_Handle[R, "Queue | sync.Queue"]):
+class TaskHandle(_Handle[R]):
     """An enqueued call of a task, with its ``id``. Its methods are awaited."""
 
     def _following(self, outbox: Store | None) -> Self:
         """Make the handle look for its job in an outbox too."""
-        self._tracker = None if outbox is None else Tracker(outbox, cast("sync.Queue", self._queue), self.id)
+        self._tracker = None if outbox is None else Tracker(outbox, self._queue, self.id)
         return self
-
-    def _call(self, operation: Callable[[Queue], Awaitable[T]]) -> Awaitable[T]:
-        return operation(self._queue) if isinstance(self._queue, Queue) else self._queue.acall(operation)
 
     async def status(self) -> State:
         """Return the job's state. The state is ``ABSENT`` if the job finished and its result has expired."""
         if self._tracker is not None:
             return await self._tracker.status()
-        return await self._call(lambda queue: queue.admin.state(self.id))
+        return await self._queue.acall(lambda queue: queue.admin.state(self.id))
 
     async def progress(self) -> str | None:
         """Return the text that the job last passed to ``job.progress``.
 
         Return ``None`` before the first report, and once the job has completed or been cancelled.
         """
-        return await self._call(lambda queue: _read_progress(queue, self.id))
+        return await self._queue.acall(lambda queue: _read_progress(queue, self.id))
 
     async def result(self, timeout: Duration | None = None) -> R:
         """Wait for the job to finish, and return the task's return value.
@@ -102,7 +99,7 @@ class TaskHandle(_Handle[R, "Queue | sync.Queue"]):
         self._before_waiting(self._queue.name)
         if self._tracker is not None:
             return self._decode(await self._tracker.result(within_s))
-        return self._decode(await self._call(lambda queue: queue.result(self.id, within_s=within_s)))
+        return self._decode(await self._queue.acall(lambda queue: queue.result(self.id, within_s=within_s)))
 
     async def cancel(self) -> None:
         """Cancel the job, whether it is waiting or running; see `emq.Queue.cancel`.
@@ -111,10 +108,14 @@ class TaskHandle(_Handle[R, "Queue | sync.Queue"]):
             Gone: the job is unknown or already completed.
             WrongState: the job is a dead letter.
         """
-        await (self._tracker.cancel() if self._tracker else self._call(lambda queue: queue.cancel(self.id)))
+        await (
+            self._tracker.cancel()
+            if self._tracker
+            else self._queue.acall(lambda queue: queue.cancel(self.id))
+        )
 
 
-class SyncTaskHandle(_Handle[R, "sync.Queue"]):
+class SyncTaskHandle(_Handle[R]):
     """A `TaskHandle` whose methods block."""
 
     def _following(self, outbox: Store | None) -> Self:

@@ -8,18 +8,18 @@ from typing import TYPE_CHECKING, Any
 
 from ..errors import MalformedArgument
 from ..support.signatures import signature
-from ..worker.job import HeldJob
 from .annotations import resolve
+from .job import HeldJob
 from .sync_job import SyncJob
 
 if TYPE_CHECKING:
-    from .definition import BaseTask
+    from .definition import TaskDefinition
 
 _UNRESOLVED = object()
 _VARIADIC = (Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD)
 
 
-def require_same_parameters(task: BaseTask[..., ..., Any], hook: BaseTask[..., ..., Any]) -> None:
+def require_same_parameters(task: TaskDefinition[..., ..., Any], hook: TaskDefinition[..., ..., Any]) -> None:
     """Raise ``MalformedArgument`` unless every call of ``task`` means the same to ``hook``.
 
     A payload omits the arguments that the caller omitted, so the defaults must agree too. The hook may have further

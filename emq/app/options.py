@@ -1,4 +1,4 @@
-"""The options of a task. `emq.App.task`, `emq.task` and `emq.django.options` all validate them here."""
+"""The options of a task. `emq.App.task` and `emq.django.options` both validate them here."""
 
 from __future__ import annotations
 

@@ -6,8 +6,8 @@ import functools
 from collections.abc import Callable
 from typing import ClassVar
 
-from ..connection.loop_thread import LoopThread
 from ..sync import Producer
+from ..sync.loop_thread import LoopThread
 
 
 class AppProducer(Producer):

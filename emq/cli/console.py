@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from ..backoff import until_reached
-from ..connection.connector import open_connector
+from ..client import open_connector
 from ..connection.urls import parse_url
 from ..keys import Keyspace
 from ..support.background import call_on

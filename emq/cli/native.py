@@ -20,10 +20,11 @@ from typing import Annotated
 
 import typer
 
-from ..connection.connector import Connector, open_connector
+from ..client import open_connector
 from ..connection.native import has_native_commands
 from ..connection.resp import ServerError
 from ..errors import NoNative
+from ..queue.connector import Connector
 from ..scripts import NATIVE_COMMANDS
 from .shell import DEFAULT_URL, Json, echo, print_json, program
 

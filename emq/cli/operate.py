@@ -10,7 +10,6 @@ from typing import Annotated
 
 import typer
 
-from ..connection.connector import Connector
 from ..errors import EmqError, Gone, WrongState
 from ..ids import is_valid
 from ..keys import Keyspace
@@ -18,6 +17,7 @@ from ..monitoring.display import describe_lane, format_count, lane_name, text
 from ..monitoring.fleet import describe_extra_run, removal_caveats
 from ..queue import task_jobs
 from ..queue.admin import Admin
+from ..queue.connector import Connector
 from ..queue.dead_letters import DeadLetters
 from ..queue.declarations import tasks_of_lanes
 from ..queue.flow_children import dead_children

@@ -7,10 +7,10 @@ from typing import Annotated
 
 import typer
 
-from ..connection.connector import Connector
 from ..errors import EmqError
 from ..keys import Keyspace
 from ..monitoring.display import format_count
+from ..queue.connector import Connector
 from ..queue.repair import Orphan, repair_lanes, repair_orphans
 from .shell import DEFAULT_URL, Json, Queue, Url, echo, on, print_json, print_result, program, show_progress
 

@@ -19,13 +19,14 @@ import typer
 from rich.console import Console
 from rich.table import Table
 
-from ..connection.connector import Connector, open_connector
+from ..client import open_connector
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..connection.urls import DEFAULT_URL as DEFAULT_URL
 from ..connection.urls import parse_url
 from ..errors import EmqError
 from ..ids import gate, group, is_valid
 from ..queue.batches import Progress
+from ..queue.connector import Connector
 from ..queue.search import Selection
 from ..support.escaping import SafeFormatter, printable
 from ..support.output import is_stdout_utf8

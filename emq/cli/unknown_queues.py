@@ -7,9 +7,9 @@ import contextlib
 from collections.abc import Iterable
 from difflib import get_close_matches
 
-from ..connection.connector import Connector
 from ..errors import EmqError
 from ..keys import Keyspace
+from ..queue.connector import Connector
 
 SEARCH_TIMEOUT_S = 2.0
 """How long to scan a large database for the queue that was meant."""

@@ -11,7 +11,7 @@ from typing import Annotated
 
 import typer
 
-from ..connection.connector import REMEMBER_MS
+from ..connection.transport import REMEMBER_MS
 from ..connection.urls import parse_url
 from ..durations import optional_ms, to_ms
 from ..keys import Keyspace

@@ -13,13 +13,13 @@ from ..errors import EmqError
 from ..keys import Keyspace
 from ..scripts import Script
 from .advice import script_advice
-from .connector import Connector
 from .resp import ServerError
+from .transport import Transport
 
 _RUN_COMMAND = Script.of("run_command", "return redis.call(unpack(ARGV))")
 
 
-async def find_limitation(conn: Connector, queue: str) -> str | None:
+async def find_limitation(conn: Transport, queue: str) -> str | None:
     """If the queue's server lacks something that scripts need, return a message with the cause and the fix.
 
     A missing permission is not reported here, because it is a limit of the account and not of the server.
@@ -51,7 +51,7 @@ async def find_limitation(conn: Connector, queue: str) -> str | None:
     )
 
 
-async def _read_version(conn: Connector) -> str:
+async def _read_version(conn: Transport) -> str:
     with contextlib.suppress(EmqError):
         info = str(await conn.command("INFO", "server"))
         # Look for Valkey's version first, because Valkey also reports a fixed redis_version for compatibility.

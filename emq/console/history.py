@@ -8,11 +8,11 @@ import time
 from collections import deque
 from collections.abc import Callable, Sequence
 
-from ..connection.connector import Connector
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..errors import EmqError, NotSent, ServerRefused, reason_of
 from ..monitoring.facts import Snapshot, take_snapshot
 from ..monitoring.journal import watched_queues
+from ..queue.connector import Connector
 from ..queue.jobs import Queue
 from ..results import Counts
 from .markup import Points

@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
-from ..connection.connector import Connector
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..errors import EmqError, Gone, MalformedId, MalformedQueue, NotSent, Uncertain, reason_of
+from ..queue.connector import Connector
 from . import fleet_sections, queue_section
 from .history import History
 from .markup import Content, Html, tag

@@ -117,7 +117,7 @@ class EmqBackend(_VersionChecked):
             options = SendOptions(at_ms=run_after and to_unix_ms(run_after), lane=call.lane)
         if self.outbox is None:
             queue = _queue(self.active_url, task.queue_name)
-            job_id, _ = queue._enqueue(send_one, payload, options, resends=True, attempts=attempts)
+            job_id, _ = queue._enqueue(send_one, payload, options, attempts=attempts)
         else:
             check_migration_order(self.outbox.database)
             job_id = mint("JOB")

@@ -10,15 +10,15 @@ import django
 from django.apps import apps
 from django.conf import settings
 
-from ..worker.handlers import EachHandler
+from ..worker.workload import Workload
 from .discovery import log_skipped_modules
 from .framework import task_backends
-from .handler import project_handler
+from .handler import project_workload
 from .schedules import schedules_of
 from .signalling import warn_of_unsent_signals
 
 
-def __getattr__(name: str) -> EachHandler:
+def __getattr__(name: str) -> Workload:
     """Build a handler when a worker process asks for it, so that importing this module needs no settings."""
     kind, _, alias = name.partition(":")
     if kind not in ("handler", "serial_handler") or not alias:
@@ -31,7 +31,7 @@ def __getattr__(name: str) -> EachHandler:
         logger.handlers = [handler for handler in logger.handlers if handler.name != "console"]
     turn = asyncio.Lock() if kind == "serial_handler" else None
     alias = bytes.fromhex(alias).decode()
-    return project_handler(
+    return project_workload(
         [task_backends[alias]],
         turn=turn,
         declarations=lambda queue: schedules_of(queue, alias),

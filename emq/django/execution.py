@@ -15,15 +15,15 @@ from typing import Any
 from asgiref.sync import ThreadSensitiveContext, sync_to_async
 from django.core.exceptions import ImproperlyConfigured, ObjectDoesNotExist
 
-from ..app import Task
-from ..app.running.handler import cannot_run
-from ..app.running.runner import Runner
+from ..app.definition import TaskDefinition
+from ..app.job import HeldJob
 from ..errors import EmqError, LeaseLost
 from ..results import Again, Dead, Later, Result, described
+from ..worker.fates import Fate, fate_of
 from ..worker.integrations.django_state import with_own_state
-from ..worker.job import HeldJob
-from ..worker.running.slots import start_with
-from ..worker.settling.fates import Fate, fate_of
+from ..worker.slots import start_with
+from ..worker.tasks.handler import cannot_run
+from ..worker.tasks.runner import Runner
 from ..worker.workload import Workload
 from .calls import Call, as_stored
 from .declarations import check_arguments, options_of
@@ -49,7 +49,7 @@ class DjangoRunner(Runner):
 
     def __init__(self, declared: Any, workload: Workload) -> None:
         options, path = options_of(declared), declared.module_path
-        task: Task[..., ..., Any] = Task(
+        task: TaskDefinition[..., ..., Any] = TaskDefinition(
             _signature, name=path, attempts=options.attempts, timeout=options.timeout, backoff=options.backoff
         )
         task.options, task.is_async = options, inspect.iscoroutinefunction(declared.func)

@@ -7,11 +7,10 @@ from collections.abc import Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from ..app.running.handler import TaskHandler
-from ..app.running.runner import Runner
 from ..queue.jobs import Queue
 from ..queue.priorities import DJANGO_RANKS
-from ..worker.handlers import EachHandler
+from ..worker.tasks.handler import TaskHandler
+from ..worker.tasks.runner import Runner
 from ..worker.workload import Workload
 from .declarations import discover, find
 from .execution import DjangoRunner, take_signalled_failure
@@ -21,8 +20,8 @@ DEFAULT_ATTEMPTS = 1
 """Django does not retry a task, so code written for it may not be safe to run twice."""
 
 
-def project_handler(backends: Sequence[Any] = (), **details: Any) -> EachHandler:
-    """Return a worker handler that runs the project's tasks, highest priority first.
+def project_workload(backends: Sequence[Any] = (), **details: Any) -> Workload:
+    """Return the project's tasks, which a worker runs with the highest priority first.
 
     Args:
         backends: the backends that it works for. It relays the outbox of the first that has one.
@@ -36,9 +35,7 @@ def project_handler(backends: Sequence[Any] = (), **details: Any) -> EachHandler
         marks_start=True,
         **details,
     )
-    return _ProjectHandler(
-        [DjangoRunner(task, workload) for task in discover().values()], workload
-    ).as_function()
+    return _ProjectHandler([DjangoRunner(task, workload) for task in discover().values()], workload).attach()
 
 
 class _ProjectHandler(TaskHandler):

@@ -7,10 +7,10 @@ import contextlib
 from contextvars import ContextVar
 from types import TracebackType
 
+from ..app.job import HeldJob
 from ..errors import EmqError
 from ..limits import NOTE_BYTES
 from ..support.background import start_task
-from ..worker.job import HeldJob
 from .calls import to_json
 
 _reporter: ContextVar[ProgressReporter] = ContextVar("emq_progress_reporter")

@@ -11,20 +11,19 @@ from typing import Any
 from asgiref.sync import async_to_sync, sync_to_async
 from django.core.exceptions import ImproperlyConfigured
 
-from ..app import App
-from ..app.running.apps import tasks
+from ..app.application import App
 from ..backoff import fixed
-from ..connection.connector import connect
+from ..client import connect
 from ..durations import Duration
 from ..embedded.temporary import empty_process_server
 from ..errors import MalformedArgument
 from ..queue.dead_letter_log import task_name
 from ..queue.jobs import Queue
 from ..worker.options import WorkerOptions
-from ..worker.workload import Workload
+from ..worker.tasks.apps import tasks
 from .backend import EmqBackend
 from .framework import task_backends
-from .handler import DEFAULT_ATTEMPTS, project_handler
+from .handler import DEFAULT_ATTEMPTS, project_workload
 from .isolation import app_test_url
 from .records import of_unsent
 
@@ -74,8 +73,8 @@ def run_tasks(*apps: App, skip_delays: bool | Duration = False) -> None:
             "run_tasks needs an emq.App, or 'emq.django.EmqBackend' in the TASKS setting"
         )
 
-    django_handler, app_handler = project_handler(backends, in_test_thread=_in_test_thread), tasks(*apps)
-    Workload.of(app_handler).in_test_thread = _in_test_thread
+    django_handler, app_handler = project_workload(backends, in_test_thread=_in_test_thread), tasks(*apps)
+    app_handler.in_test_thread = _in_test_thread
     django_queues = sorted(
         {(backend.active_url, name) for backend in backends for name in backend.queue_names()}
     )

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import pytest
 
-from ..app import App
+from ..app.application import App
 from ..durations import Duration
 
 pytest_plugins: list[str] = ["emq.testing"]

@@ -15,13 +15,14 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import accumulate
-from typing import Any, TypeAlias
+from typing import Any
 
-from ..connection.connector import Connector
 from ..connection.native import scan
 from ..connection.resp import ServerError, checked, pairs
 from ..keys import Keyspace, queue_name_from_key
 from ..queue.admin import parse_scores
+from ..queue.connector import Connector
+from ..queue.declarations import Entry
 from ..queue.jobs import Queue
 from ..scripts import script
 
@@ -42,9 +43,6 @@ BOUNDS_S = [0.001 * 2 ** (step / 4) for step in range(105)]
 
 FAILURES = len(BOUNDS_S) + 1
 """A task's counts are the number of runs in each bucket, followed at this index by the number of failures."""
-
-Entry: TypeAlias = tuple[str, str | bytes, str, str | int]
-"""Something for a heartbeat to record or to check; see lua/heartbeat.lua."""
 
 _MIDDLES_MS = [round(2 ** ((bucket - 0.5) / 4), 1) for bucket in range(FAILURES)]
 _UNREADABLE = (ValueError, TypeError, LookupError)

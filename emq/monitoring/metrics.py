@@ -10,11 +10,11 @@ from typing import Literal, TypeAlias
 from ..queue.jobs import Queue
 from ..queue.views import Ages
 from ..results import Counts
-from ..worker.options import WorkerStats
 from .facts import gather_facts
 from .findings import Kind
 from .journal import WorkerRow
 from .rules import Wait, estimate_wait, judge
+from .stats import WorkerStats
 
 MetricKind: TypeAlias = Literal["counter", "gauge"]
 

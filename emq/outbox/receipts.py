@@ -12,10 +12,10 @@ import logging
 from collections import defaultdict
 from collections.abc import AsyncIterator, Iterable, Sequence
 
-from ..connection.connector import Connector
 from ..errors import EmqError, MalformedQueue, NotSent, ServerRefused
 from ..ids import unix_ms
 from ..keys import Keyspace
+from ..queue.connector import Connector
 from ..scripts import script
 from .rows import BATCH_ROWS, Row
 

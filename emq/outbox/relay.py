@@ -9,11 +9,11 @@ import math
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Sequence
 
 from ..backoff import OUTAGE_FIRST_DELAY_MS, OUTAGE_MAX_DELAY_MS, exponential
-from ..connection.connector import Connector
 from ..errors import EmqError, NotSent, OutboxError, ServerRefused, Uncertain
 from ..ids import unix_ms
 from ..keys import wake_key
 from ..monitoring.metrics import Metric, _outbox_metrics
+from ..queue.connector import Connector
 from ..support.background import cancel_and_wait, start_task, wait_at_most
 from ..support.clock import now
 from .database import Database

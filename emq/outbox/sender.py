@@ -7,10 +7,10 @@ import logging
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from ..connection.connector import Connector
 from ..connection.urls import Kind, parse_url
 from ..errors import EmqError, NotSent, ServerRefused, Uncertain
 from ..ids import unix_ms
+from ..queue.connector import Connector
 from ..queue.outgoing import Batch, Outgoing, send_batch
 from ..results import Refused, described
 from .changes import Changes

@@ -11,13 +11,13 @@ import contextlib
 from collections.abc import Iterable
 from weakref import WeakKeyDictionary
 
-from ..connection.loop_thread import LoopThread
 from ..errors import EmqError
 from ..ids import unix_ms
 from ..keys import wake_key
 from ..support.background import start_task
 from ..support.interrupts import reraise_if_interrupt
 from ..sync import Producer
+from ..sync.loop_thread import LoopThread
 
 PAUSE_S = 0.01
 """After sending a wake, the producer pauses this long. All commits during the pause share the next wake."""

@@ -12,9 +12,9 @@ from collections import Counter, deque
 from collections.abc import Callable, Mapping, Sequence
 from operator import methodcaller
 
-from ..connection.connector import Connector
 from ..errors import NotSent, ServerRefused, Uncertain
 from ..ids import unix_ms
+from ..queue.connector import Connector
 from ..support.clock import now
 from .changes import Changes
 from .database import Database

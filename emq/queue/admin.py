@@ -7,9 +7,8 @@ import heapq
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import Any, Literal
+from typing import TYPE_CHECKING, Any, Literal
 
-from ..connection.connector import Connector
 from ..connection.resp import Reply, checked, pairs
 from ..durations import Duration, Milliseconds, as_ms, as_seconds
 from ..errors import Gone, MalformedArgument
@@ -28,6 +27,9 @@ from .repair import Orphan, repair_lanes, repair_orphans
 from .tokens import about
 from .validation import encode_payload, require_positive
 from .views import JOB_ROW_FIELDS, Ages, JobRow, LaneRow, Rate, State, Throughput, job_row, rate_of
+
+if TYPE_CHECKING:
+    from .connector import Connector
 
 LOG_LINE_LIMIT = 1_000
 """The default number of lines kept in a job's log."""

@@ -7,9 +7,9 @@ from functools import partial
 from itertools import accumulate
 from typing import Literal, TypeAlias, TypeVar, cast
 
-from ..connection.connector import Connector
 from ..connection.frames import Frames, LazySequence
 from ..connection.resp import Call, Reply, ServerError, checked, is_error, pack_items
+from ..connection.transport import Transport
 from ..errors import EmqError, NotSent, Uncertain
 from ..keys import Keyspace
 from ..results import DUPLICATE, ENQUEUED, Claim, KeyVerdict, Refused, Settlement, Suspect, Verdict
@@ -36,7 +36,7 @@ Send: TypeAlias = Callable[[Frames], Awaitable[list[Reply]]]
 
 
 async def flush_each(
-    conn: Connector,
+    conn: Transport,
     lua_script: Script,
     key: str,
     build_frame: Callable[[int], bytes],
@@ -65,7 +65,7 @@ async def flush_each(
 
 
 async def flush_chunks(
-    conn: Connector,
+    conn: Transport,
     lua_script: Script,
     keys: Sequence[str],
     columns: Sequence[Sequence[str] | Sequence[bytes]],
@@ -214,7 +214,7 @@ _new_tuple = tuple.__new__
 
 
 async def claim_from(
-    conn: Connector,
+    conn: Transport,
     keys: Keyspace,
     source: Source,
     size: int,
@@ -263,7 +263,7 @@ async def claim_from(
 
 
 async def _claim_slice(
-    conn: Connector, keys: Keyspace, args: Sequence[int | str], lease_ms: int
+    conn: Transport, keys: Keyspace, args: Sequence[int | str], lease_ms: int
 ) -> tuple[list[Claim], int | None]:
     """Run the claim script. Run it again if it claimed nothing because it reached its limit of invalid entries."""
     script_keys = (keys.pending, keys.ring, keys.active, keys.base)
@@ -310,7 +310,7 @@ IdsAndTokens = tuple[Sequence[str], Sequence[str]]
 """Two parallel sequences: job ids and their fencing tokens."""
 
 
-async def extend_all(conn: Connector, keys: Keyspace, held_jobs: IdsAndTokens, lease_ms: int) -> list[str]:
+async def extend_all(conn: Transport, keys: Keyspace, held_jobs: IdsAndTokens, lease_ms: int) -> list[str]:
     """Extend leases to one deadline, and return the ids that were not extended, in input order.
 
     If several calls are needed, they all compute the deadline from a single reading of the server's clock.
@@ -342,13 +342,13 @@ def _slice_pairs(pairs: IdsAndTokens, start: int, end: int) -> IdsAndTokens:
     return ids[start:end], tokens[start:end]
 
 
-async def _shared_deadline(conn: Connector, keys: Keyspace, lease_ms: int) -> str:
+async def _shared_deadline(conn: Transport, keys: Keyspace, lease_ms: int) -> str:
     """Return a lease argument that includes the server's current time, so that every call gets the same deadline."""
     return f"{lease_ms}@{await conn.clock(keys.base)}"
 
 
 async def _send_extensions(
-    conn: Connector, keys: Keyspace, batches: Sequence[IdsAndTokens], lease: str
+    conn: Transport, keys: Keyspace, batches: Sequence[IdsAndTokens], lease: str
 ) -> list[Reply]:
     if not batches:
         return []
@@ -357,7 +357,7 @@ async def _send_extensions(
 
 
 async def _extend_valid_rows(
-    conn: Connector, keys: Keyspace, pairs: IdsAndTokens, lease: str, refusal: ServerError
+    conn: Transport, keys: Keyspace, pairs: IdsAndTokens, lease: str, refusal: ServerError
 ) -> list[str]:
     ids, _ = pairs
     try:

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
-from ..connection.connector import Connector
 from ..connection.resp import Reply, Word
 from ..durations import Milliseconds
 from ..errors import MalformedArgument
@@ -14,6 +13,9 @@ from ..scripts import script
 from .batches import CHUNK, MAX_CHUNK, flush_chunks
 from .tokens import about, require_job
 from .validation import non_negative_ms, require_positive
+
+if TYPE_CHECKING:
+    from .connector import Connector
 
 T = TypeVar("T")
 

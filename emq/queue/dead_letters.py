@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from datetime import datetime
+from typing import TYPE_CHECKING
 
-from ..connection.connector import Connector
 from ..connection.resp import Reply, ServerError, checked, pack_script, pairs
 from ..ids import EPOCH_MS, MAX_SNOWFLAKE, encode, gate, is_valid
 from ..keys import Keyspace
@@ -16,6 +16,9 @@ from .batches import Progress, flush_each, read_refusal
 from .tokens import about
 from .validation import require_positive, to_unix_ms
 from .views import DeadLetter, State, dead_letter
+
+if TYPE_CHECKING:
+    from .connector import Connector
 
 PAGE_SIZE = 100
 """The default page size."""

@@ -13,8 +13,8 @@ import logging
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from ..connection.connector import Connector
 from ..connection.resp import ServerError
+from ..connection.transport import Transport
 from ..errors import ServerRefused
 from ..ids import gate_group, mint
 from ..keys import Keyspace
@@ -83,7 +83,7 @@ async def enqueue_hooks(queue: Queue) -> bool:
     return had_records
 
 
-async def send_batch(conn: Connector, hooks: Sequence[Hook]) -> dict[str, ServerError]:
+async def send_batch(conn: Transport, hooks: Sequence[Hook]) -> dict[str, ServerError]:
     """Enqueue hooks, with one round trip for each of their queues. Return the errors of the refused ones by id.
 
     Source: lua/enqueue_hook.lua

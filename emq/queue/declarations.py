@@ -23,8 +23,10 @@ from .jobs import Queue
 from .lanes import set_rate
 
 if TYPE_CHECKING:
-    from ..monitoring.journal import Entry
     from .repeats import Repeat
+
+Entry: TypeAlias = tuple[str, str | bytes, str, str | int]
+"""Something for a heartbeat to record or to check; see lua/heartbeat.lua."""
 
 DECLARATION_TTL_S = 60
 

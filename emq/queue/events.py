@@ -17,7 +17,7 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ..backoff import exponential
-from ..connection.connector import Connector
+from ..connection.transport import Transport
 from ..errors import Closed, EmqError
 from ..ids import gate
 from ..keys import Keyspace
@@ -75,7 +75,7 @@ class Events:
         queue: the queue's name.
     """
 
-    def __init__(self, conn: Connector, queue: str) -> None:
+    def __init__(self, conn: Transport, queue: str) -> None:
         self._conn = conn
         self._queue = queue
         self._channel = Keyspace(queue).events

@@ -14,9 +14,9 @@ import sys
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
-from ..connection.connector import Connector
 from ..connection.migration import migration_wait
 from ..connection.resp import Reply, ServerError, checked, is_error
+from ..connection.transport import Transport
 from ..errors import (
     EmqError,
     MalformedQueue,
@@ -106,7 +106,7 @@ class FlowSignals:
 
     _script = "flow_deliver"
 
-    def __init__(self, conn: Connector, queue: str, max_wait_s: float | None = None) -> None:
+    def __init__(self, conn: Transport, queue: str, max_wait_s: float | None = None) -> None:
         self._conn = conn
         self._keys = Keyspace(queue)
         self._max_wait_s = max_wait_s
@@ -257,7 +257,7 @@ class CancelSignals(FlowSignals):
         return True
 
 
-async def finish_cancellations(conn: Connector, queue: str) -> None:
+async def finish_cancellations(conn: Transport, queue: str) -> None:
     """Deliver a queue's pending cancellations, and then those of every queue that the cancellations propagate to.
 
     Raises:
@@ -277,7 +277,7 @@ async def finish_cancellations(conn: Connector, queue: str) -> None:
         raise errors[0]
 
 
-async def deliver_signals(conn: Connector, queue: str) -> None:
+async def deliver_signals(conn: Transport, queue: str) -> None:
     """Deliver all of a queue's pending signals: first the outcomes for parents, then the cancellations."""
     async with contextlib.aclosing(FlowSignals(conn, queue)) as signals:
         await signals.deliver(sys.maxsize)

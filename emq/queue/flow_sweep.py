@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from ..connection.connector import Connector
+from ..connection.transport import Transport
 from ..keys import Keyspace
 from ..scripts import script
 from .dead_letter_log import log_failed_parents
 
 
 async def sweep_page(
-    conn: Connector, keys: Keyspace, after: bytes, *, apply: bool = True
+    conn: Transport, keys: Keyspace, after: bytes, *, apply: bool = True
 ) -> tuple[bytes, int]:
     """Check one page of waiting parents. Return the next cursor (empty after the last page) and the problem count.
 
@@ -21,7 +21,7 @@ async def sweep_page(
     return after, int(problems)
 
 
-async def sweep(conn: Connector, keys: Keyspace, *, apply: bool) -> int:
+async def sweep(conn: Transport, keys: Keyspace, *, apply: bool) -> int:
     """Check every parent. Return the number of problems, and correct them if ``apply`` is true."""
     cursor, total = b"", 0
     while True:

@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from operator import length_hint
 from typing import ClassVar, Literal, TypeAlias, cast
 
-from ..connection.connector import Connector
 from ..connection.frames import LazySequence
 from ..connection.resp import Reply, ServerError, Word, checked, pack_script, pairs
+from ..connection.transport import Transport
 from ..errors import (
     EmptyPipeline,
     EmqError,
@@ -106,7 +106,7 @@ class Flows:
         queue: the queue's name, 1 to 128 characters from ``A-Za-z0-9._-``. The name ``emq`` is reserved.
     """
 
-    def __init__(self, conn: Connector, queue: str) -> None:
+    def __init__(self, conn: Transport, queue: str) -> None:
         self._conn = conn
         self._keys = Keyspace(queue)
 

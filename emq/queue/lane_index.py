@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from ..connection.connector import Connector
 from ..connection.resp import Reply, checked
+from ..connection.transport import Transport
 from ..keys import Keyspace
 
 LANES_SLICE = 500
@@ -27,7 +27,7 @@ class LaneIndex:
     lost from the ring may be known only by its limit. No result is an atomic snapshot.
     """
 
-    def __init__(self, conn: Connector, keys: Keyspace) -> None:
+    def __init__(self, conn: Transport, keys: Keyspace) -> None:
         self._conn = conn
         self._keys = keys
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..connection.connector import Connector
+from ..connection.transport import Transport
 from ..keys import Keyspace
 from ..scripts import script
 
@@ -13,7 +13,7 @@ class LaneSweep:
     EchoMQ does not know about ordered lanes, so it does not unblock a lane when it removes the job that blocks it.
     """
 
-    def __init__(self, conn: Connector, queue: str) -> None:
+    def __init__(self, conn: Transport, queue: str) -> None:
         self._conn = conn
         self._keys = Keyspace(queue)
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from datetime import datetime
 from typing import Literal, overload
 
-from ..connection.connector import Connector
+from ..connection.transport import Transport
 from ..durations import Milliseconds, as_ms
 from ..errors import EmptyPipeline, Gone, MalformedArgument
 from ..ids import gate_group, is_valid, surely_valid
@@ -51,7 +51,7 @@ Item = tuple[str, str, str | bytes]
 
 
 async def drain(
-    conn: Connector,
+    conn: Transport,
     keys: Keyspace,
     source: str,
     group: str = "",
@@ -75,7 +75,7 @@ async def drain(
 
 
 async def set_rate(
-    conn: Connector, keys: Keyspace, group: str, jobs: int, per_ms: Milliseconds, *, keep_claims: bool = False
+    conn: Transport, keys: Keyspace, group: str, jobs: int, per_ms: Milliseconds, *, keep_claims: bool = False
 ) -> None:
     """Set the rate limit of a lane, or of the queue if ``group`` is empty."""
     args = (

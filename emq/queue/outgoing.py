@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Hashable, Sequence
 from functools import partial
-from typing import NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 
-from ..connection.connector import Connector
 from ..errors import EmqError, NotSent, Uncertain, reason_of
 from ..ids import mint
 from ..results import DUPLICATE, ENQUEUED, Refused, Verdict
@@ -17,6 +16,9 @@ from .jobs import Queue
 from .send_options import SendOptions
 from .settling import MIN_KEPT_ID_MS
 from .validation import raise_if_refused, refuse_invalid_ids
+
+if TYPE_CHECKING:
+    from .connector import Connector
 
 RESEND_WITHIN_S = MIN_KEPT_ID_MS / 2_000
 """A task with a single attempt is resent only within this time of its first send. A later resend might arrive after
@@ -53,21 +55,20 @@ class Batch(NamedTuple):
 
 
 async def send_one(
-    queue: Queue, payload: str, options: SendOptions, *, resends: bool = False, attempts: int | None = None
+    queue: Queue, payload: str, options: SendOptions, *, attempts: int | None
 ) -> tuple[str, bool]:
     """Enqueue a payload. Return the id of the job that will run, and whether that job already existed.
 
+    If the reply is lost, send the job once more; see `resend`.
+
     Args:
-        resends: send the job once more if the reply is lost; see `resend`. ``attempts`` is then the task's attempt
-            limit, which decides whether a late resend is safe.
+        attempts: the task's attempt limit, which decides whether a late resend is safe.
     """
     id, sent_at = options.id or mint("JOB"), now()
     try:
         try:
             (verdict,), (holder,) = await _send_alike(queue, (id,), (payload,), (options,), ((),))
         except Uncertain as error:
-            if not resends:
-                raise
             send = partial(_send_alike, queue, (id,), (payload,), (options,), ((),))
             (verdict,), (holder,) = await resend(send, [id], error, sent_at, has_single_attempt=attempts == 1)
     except Uncertain as error:

@@ -5,14 +5,17 @@ from __future__ import annotations
 import logging
 from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
-from ..connection.connector import Connector
 from ..errors import WrongState
 from ..keys import Keyspace
 from ..scripts import script
 from .batches import Progress
 from .lanes import Lanes
 from .views import State
+
+if TYPE_CHECKING:
+    from .connector import Connector
 
 SCAN_COUNT = 200
 """The number of keys examined per script call, so that other clients wait a few milliseconds at most."""

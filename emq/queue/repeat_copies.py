@@ -13,8 +13,8 @@ import secrets
 import time
 from collections.abc import Collection, Iterator
 
-from ..connection.connector import Connector
 from ..connection.resp import ServerError, Word, checked
+from ..connection.transport import Transport
 from ..keys import SHARED_BASE, Keyspace
 from ..scripts import script
 from .admin import parse_scores
@@ -41,7 +41,7 @@ log: logging.Logger = logging.getLogger("emq.repeats")
 class RepeatCopies:
     """Copies of one queue's repeats as last read from the server, including those that other processes registered."""
 
-    def __init__(self, conn: Connector, queue: str) -> None:
+    def __init__(self, conn: Transport, queue: str) -> None:
         self._conn = conn
         self._keys = Keyspace(queue)
         self._copies: dict[bytes, Repeat] = {}

@@ -11,8 +11,8 @@ from functools import lru_cache
 from typing import TypeAlias
 from zoneinfo import ZoneInfo
 
-from ..connection.connector import Connector
 from ..connection.resp import Reply, ServerError, checked
+from ..connection.transport import Transport
 from ..durations import may_mean_seconds, warn_of_unit
 from ..errors import EmqError, Gone, MalformedArgument, ServerRefused
 from ..ids import gate_group, mint, unix_ms
@@ -98,7 +98,7 @@ class Repeats:
         clock: returns Unix milliseconds to use instead of the server's clock, for simulations.
     """
 
-    def __init__(self, conn: Connector, queue: str, *, clock: Callable[[], int] | None = None) -> None:
+    def __init__(self, conn: Transport, queue: str, *, clock: Callable[[], int] | None = None) -> None:
         self._conn = conn
         self._keys = Keyspace(queue)
         self._clock = clock

@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 from collections.abc import AsyncIterator
 
-from ..connection.connector import Connector
+from ..connection.transport import Transport
 from ..errors import Cancelled, Died, Gone
 from ..keys import Keyspace
 from ..support.background import cancel_and_wait, start_task, wait_at_most
@@ -25,7 +25,7 @@ class ResultWaiter:
         queue: the queue's name.
     """
 
-    def __init__(self, conn: Connector, queue: str) -> None:
+    def __init__(self, conn: Transport, queue: str) -> None:
         self._conn = conn
         self._keys = Keyspace(queue)
         self._events = Events(conn, queue)

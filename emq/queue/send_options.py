@@ -14,7 +14,7 @@ from .validation import to_unix_ms
 
 @dataclass(frozen=True)
 class SendOptions:
-    """Where and when a job is enqueued; see `emq.Task.using`."""
+    """Where and when a job is enqueued; see `emq.AppTask.using`."""
 
     id: str | None = None
     delay_ms: int | None = None

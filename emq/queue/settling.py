@@ -6,8 +6,8 @@ from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import Any, Literal, cast
 
-from ..connection.connector import Connector
 from ..connection.resp import Reply
+from ..connection.transport import Transport
 from ..durations import Milliseconds
 from ..errors import NotSent, Uncertain
 from ..ids import gate
@@ -32,7 +32,7 @@ resend the job after a lost reply. The server must recognize that as a duplicate
 """
 
 
-async def is_lingering(conn: Connector, row: str, linger_ms: bytes | None) -> bool:
+async def is_lingering(conn: Transport, row: str, linger_ms: bytes | None) -> bool:
     """Return whether a completed job's record is being kept only to reserve its id.
 
     ``linger_ms`` is the value of the record's ``linger`` field. During the last ``linger_ms`` milliseconds before the

@@ -9,10 +9,10 @@ import asyncio
 import contextlib
 import json
 import sys
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterator, Mapping, Sequence
 from dataclasses import astuple, replace
 from functools import partial
-from typing import Any
+from typing import Any, TypeVar
 
 import pytest
 
@@ -26,29 +26,33 @@ except ImportError:
         return pytest.fixture(name=function.__name__)(lambda: pytest.fail(message, pytrace=False))
 
 
-from .. import sync
-from ..app import App
-from ..app.running.apps import tasks
+from .. import client, sync
+from ..app.application import App
+from ..app.job import HeldJob, JobRecords
+from ..app.lease import Lease
 from ..backoff import fixed
-from ..connection import connector
-from ..connection.connector import Connector, connect
+from ..client import connect
 from ..durations import Duration
 from ..embedded.temporary import empty_process_server, process_server_url, temporary_server
 from ..errors import Died, EmqError, LeaseLost, MalformedArgument
 from ..ids import mint
+from ..monitoring.stats import WorkerStats
+from ..queue.connector import Connector
 from ..queue.jobs import Queue
 from ..queue.validation import encode_payload
 from ..results import Again, Children, Dead, Later, Result, described
+from ..support.background import run_now
 from ..support.clock import now, unfrozen
 from ..worker.handlers import BatchHandler, EachHandler
-from ..worker.job import HeldJob, JobRecords
-from ..worker.leasing.lease import Lease
-from ..worker.options import MAX_ATTEMPTS, WorkerOptions, WorkerStats
+from ..worker.options import MAX_ATTEMPTS, WorkerOptions
+from ..worker.tasks.apps import tasks
 from ..worker.worker import Worker
 from ..worker.workload import Workload
 from ._engines import shares_one_connection
 from ._parts import LoneWorker
 from ._turns import Turn, take_turns
+
+T = TypeVar("T")
 
 LEASE_S = 3_600.0
 
@@ -98,7 +102,7 @@ def emq_worker(emq_server: str) -> Iterator[Callable[..., WorkerStats]]:
     arguments of `run_until_empty`. Each call enters the app's lifespan, and all the calls of one test use the same
     event loop.
     """
-    open_connector = connector.open_connector
+    open_connector = client.open_connector
 
     async def open_test_connector(_url: str, _wire: object, *args: Any, **kwargs: Any) -> Connector:
         return await open_connector(emq_server, "auto", *args, **kwargs)
@@ -118,7 +122,7 @@ def emq_worker(emq_server: str) -> Iterator[Callable[..., WorkerStats]]:
     # The worker has its own producer, so that a task can make blocking calls to the application's.
     # The test's own `monkeypatch` fixture is not used, because its `undo()` would end the redirection.
     with pytest.MonkeyPatch.context() as patch, sync.Producer(emq_server) as producer:
-        patch.setattr(connector, "open_connector", open_test_connector)
+        patch.setattr(client, "open_connector", open_test_connector)
         sync._disconnect_all()
         yield run
     sync._disconnect_all()
@@ -126,7 +130,7 @@ def emq_worker(emq_server: str) -> Iterator[Callable[..., WorkerStats]]:
 
 async def _run_queues(
     queues: Sequence[Queue],
-    handler: EachHandler,
+    handler: EachHandler | Workload,
     options: WorkerOptions | None = None,
     skip_delays: bool | Duration = False,
     raise_errors: bool = False,
@@ -160,7 +164,7 @@ async def _run_queues(
 
 async def run_until_empty(
     queue: Queue,
-    handler: EachHandler | None = None,
+    handler: EachHandler | Workload | None = None,
     *,
     batch: BatchHandler | None = None,
     options: WorkerOptions | None = None,
@@ -221,7 +225,7 @@ async def _test_run(
 
 async def _run_workers(
     queue: Queue,
-    handler: EachHandler | None,
+    handler: EachHandler | Workload | None,
     batch: BatchHandler | None = None,
     options: WorkerOptions | None = None,
     skip_delays: bool | Duration = False,
@@ -242,10 +246,12 @@ class LocalRecords(JobRecords):
         kept: the latest checkpoint.
     """
 
-    is_local = True
-
     def __init__(
-        self, kept: bytes | None, children: Children, state: object = None, source: Queue | None = None
+        self,
+        kept: bytes | None,
+        children: Children,
+        state: object = None,
+        source: Queue | sync.Queue | None = None,
     ) -> None:
         self.progressed: list[str] = []
         self.lines: list[str] = []
@@ -260,9 +266,18 @@ class LocalRecords(JobRecords):
 
     @property
     def source(self) -> Queue:
-        if self._source is None:
-            raise EmqError("this job has no queue; create it with held_job(source=queue)")
+        if not isinstance(self._source, Queue):
+            raise EmqError("an async task needs an async queue; pass held_job(source=emq_conn.queue(name))")
         return self._source
+
+    @property
+    def blocking_source(self) -> sync.Queue:
+        if not isinstance(self._source, sync.Queue):
+            raise EmqError("a def task needs a blocking queue; pass held_job(source=app.queue(name))")
+        return self._source
+
+    def run_blocking(self, coroutine: Coroutine[Any, Any, T]) -> T:
+        return run_now(coroutine)
 
     async def progress(self, lease: Lease, value: str) -> None:
         lease.check()
@@ -293,7 +308,7 @@ def held_job(
     checkpoint: bytes | None = None,
     children: Children | None = None,
     state: object = None,
-    source: Queue | None = None,
+    source: Queue | sync.Queue | None = None,
     results: Mapping[Any, Sequence[object]] | None = None,
 ) -> HeldJob:
     """Return a job for calling a handler directly, without a server.
@@ -304,7 +319,8 @@ def held_job(
         checkpoint: what ``job.restore()`` returns.
         children: what ``job.children()`` returns.
         state: the value of ``job.state``.
-        source: the value of ``job.source``, for a handler that enqueues follow-up jobs.
+        source: the value of ``job.source``, for a handler that enqueues follow-up jobs. A ``def`` task needs a
+            blocking queue, such as ``app.queue(name)``.
         results: what ``job.results(task)`` returns for each task. This replaces ``payload`` and ``children``.
     """
     if results is not None:

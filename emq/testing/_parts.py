@@ -9,15 +9,15 @@ from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import fields
 from typing import Any
 
-from ..connection.connector import Connector
+from ..app.job import HeldJob
 from ..outbox.database import Connection, Database
 from ..outbox.relay import OutboxRelay
 from ..outbox.store import RunBlocking, Store
+from ..queue.connector import Connector
 from ..queue.declarations import Declarations
 from ..queue.jobs import Queue
 from ..results import Again, Claim, Unrunnable
 from ..worker.handlers import Outcomes
-from ..worker.job import HeldJob
 from ..worker.running.dispatcher import Work
 from ..worker.upkeep.heartbeat import Heartbeat
 from ..worker.worker import Worker

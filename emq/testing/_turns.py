@@ -11,11 +11,11 @@ from typing import Any, TypeAlias, TypeVar
 from ..durations import Duration, to_ms
 from ..errors import Died, EmqError
 from ..keys import Keyspace
+from ..monitoring.stats import LeaseStats, WorkerStats
 from ..outbox.store import Store
 from ..queue.admin import parse_scores
 from ..queue.jobs import Queue
 from ..queue.tick import read_needs
-from ..worker.options import LeaseStats, WorkerStats
 from ..worker.worker import Worker
 
 Stats = TypeVar("Stats", WorkerStats, LeaseStats)

@@ -12,6 +12,7 @@ from functools import partial
 from types import FrameType
 from typing import Any, TypeAlias, cast
 
+from ..app.job import HeldJob
 from ..durations import warn_of_unit
 from ..errors import MalformedArgument
 from ..queue.dead_letter_log import describe_job
@@ -30,9 +31,9 @@ from ..results import (
 from ..support.background import is_async
 from ..support.escaping import sanitize_record
 from ..support.signatures import accepts
+from .fates import Fate, fate_of
 from .integrations.flask_contexts import in_own_context
-from .job import HeldJob
-from .settling.fates import Fate, fate_of
+from .options import Middleware
 
 log: logging.Logger = logging.getLogger("emq.worker")
 log.addFilter(sanitize_record)  # a handler's error often quotes its payload
@@ -40,8 +41,6 @@ log.addFilter(sanitize_record)  # a handler's error often quotes its payload
 EachHandler: TypeAlias = Callable[[HeldJob], Awaitable[object]]
 BatchHandler: TypeAlias = Callable[[Sequence[HeldJob]], Awaitable[object]]
 Outcomes: TypeAlias = dict[str, Outcome]
-Middleware: TypeAlias = Callable[[Any, Callable[[Any], Awaitable[object]]], Awaitable[object]]
-"""An ``async (job, call_next)`` function that wraps a handler. With a batch handler, it receives the list of jobs."""
 
 _OUTCOME_TYPES = (Done, Result, Again, Later, Dead)
 

@@ -1,23 +1,23 @@
-"""A worker's options and statistics."""
+"""A worker's options."""
 
 from __future__ import annotations
 
-import inspect
 import logging
 import math
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import AbstractAsyncContextManager
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, TypeAlias
 
+from ..app.lifespan import Lifespan, require_lifespan
 from ..backoff import Backoff, exponential, fixed
 from ..durations import as_ms
 from ..errors import MalformedArgument
 from ..results import Claim
 from ..support.digits import short_repr
-from ..support.signatures import signature
-from .handlers import Middleware
+
+Middleware: TypeAlias = Callable[[Any, Callable[[Any], Awaitable[object]]], Awaitable[object]]
+"""An ``async (job, call_next)`` function that wraps a handler. With a batch handler, it receives the list of jobs."""
 
 LEASE_MS = 30_000
 BEAT_MS = 1_000
@@ -37,9 +37,6 @@ MAX_DELAY_MS = 10**14
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
-Lifespan: TypeAlias = Callable[[], AbstractAsyncContextManager[object]]
-
-
 def require_count(name: str, value: object, minimum: int = 1) -> None:
     """Raise ``MalformedArgument`` unless ``value`` is an integer of at least ``minimum``."""
     if type(value) is not int or value < minimum:
@@ -52,26 +49,6 @@ def require_backoff(backoff: object) -> None:
         raise MalformedArgument(
             f"backoff must be a function from attempts to ms, such as emq.backoff.fixed(ms), not {backoff!r:.40}"
         )
-
-
-def require_lifespan(lifespan: Any) -> None:
-    """Raise ``MalformedArgument`` unless a worker can enter ``lifespan()``."""
-    if (
-        not callable(lifespan)
-        or inspect.isasyncgenfunction(lifespan)
-        or inspect.iscoroutinefunction(lifespan)
-        or (isinstance(lifespan, AbstractAsyncContextManager) and not isinstance(lifespan, type))
-    ):
-        raise MalformedArgument(
-            f"lifespan must be a function that returns an async context manager, not {lifespan!r:.80}: "
-            "decorate it with @contextlib.asynccontextmanager and pass it without calling it"
-        )
-    try:
-        signature(lifespan).bind()
-    except TypeError as error:
-        raise MalformedArgument(f"lifespan must be callable without arguments: {error}") from None
-    except ValueError:  # a built-in without a signature
-        pass
 
 
 @dataclass(frozen=True, slots=True)
@@ -218,68 +195,20 @@ class WorkerOptions:
 
 
 @dataclass(frozen=True, slots=True)
-class LeaseStats:
-    """The counters of a lease keeper.
+class JobPolicy:
+    """The options of one job. A field that is ``None`` keeps the value from :class:`emq.WorkerOptions`.
 
-    Attributes:
-        tracked: leases that the keeper is currently extending.
-        native, scripts: successful extension calls, by executor.
-        failed: failed extension calls.
-        extended: individual lease extensions, summed over all calls.
-        lost: leases that were lost while tracked.
+    Raises:
+        MalformedArgument: a number is not a positive integer, or ``backoff`` is not callable.
     """
 
-    tracked: int = 0
-    native: int = 0
-    scripts: int = 0
-    failed: int = 0
-    extended: int = 0
-    lost: int = 0
+    max_attempts: int | None = None
+    timeout_ms: int | None = None
+    backoff: Backoff | None = None
 
-
-@dataclass(frozen=True, slots=True)
-class WorkerStats:
-    """The counters of a worker.
-
-    Attributes:
-        held: jobs that are running or prefetched now.
-        claimed_at: when the server last replied to a claim, even with no jobs, as a ``time.monotonic()`` value. It is
-            ``None`` until the first reply. While the worker waits, a poll that finds no job counts as a claim.
-        delayed: jobs postponed with :class:`emq.Later`.
-        released: unstarted or interrupted jobs that were returned to the queue without using up an attempt.
-        lost: jobs whose lease was lost. The worker recorded no outcome for them.
-        cancelled: jobs that were cancelled while the worker held them.
-        gone: jobs that no longer existed when the worker tried to settle them.
-        stale: jobs whose fencing token was out of date when the worker tried to settle them.
-        refused: jobs that the server refused to settle. Their leases are left to expire.
-        executor: how leases were last extended: ``native`` or ``scripts``.
-        running: handler calls that are running now, and have not timed out or been cancelled.
-        overdue: handlers that are still running after a timeout or cancellation, usually in a thread.
-        stuck: whether the worker is stuck; see :attr:`emq.Worker.stuck`.
-        task_failures: the failed attempts of tasks, by the task's name.
-        task_runs, task_seconds: the number of attempts of each task, and their total duration in seconds.
-    """
-
-    claimed: int = 0
-    completed: int = 0
-    retried: int = 0
-    delayed: int = 0
-    dead: int = 0
-    lost: int = 0
-    cancelled: int = 0
-    gone: int = 0
-    stale: int = 0
-    refused: int = 0
-    reaped: int = 0
-    promoted: int = 0
-    executor: str = "scripts"
-    held: int = 0
-    claimed_at: float | None = None
-    leases: LeaseStats = field(default_factory=LeaseStats)
-    released: int = 0
-    running: int = 0
-    overdue: int = 0
-    stuck: bool = False
-    task_failures: Mapping[str, int] = field(default_factory=dict, compare=False, repr=False)
-    task_runs: Mapping[str, int] = field(default_factory=dict, compare=False, repr=False)
-    task_seconds: Mapping[str, float] = field(default_factory=dict, compare=False, repr=False)
+    def __post_init__(self) -> None:
+        for name in ("max_attempts", "timeout_ms"):
+            if (value := getattr(self, name)) is not None:
+                require_count(name, value)
+        if self.backoff is not None:
+            require_backoff(self.backoff)

@@ -12,9 +12,11 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Literal, cast
 
+from ..app.lease import Lease
 from ..backoff import _with_unit_check
 from ..durations import Milliseconds
 from ..errors import Closed, EmqError, MalformedArgument, Uncertain, WrongState
+from ..monitoring.stats import WorkerStats
 from ..queue.events import EventPublisher
 from ..queue.jobs import Queue
 from ..queue.validation import non_negative_ms
@@ -28,11 +30,11 @@ from .claiming.starter import Starter
 from .claiming.waiting import Waiting
 from .handlers import BatchHandler, EachHandler
 from .integrations import django_state, flask_contexts, sentry
-from .job import JobRecords
-from .leasing.lease import Lease
+from .integrations.database_pools import PoolWatcher
 from .leasing.lease_gate import LeaseGate
 from .leasing.lease_keeper import LeaseKeeper
-from .options import CONCURRENCY, WorkerOptions, WorkerStats
+from .leasing.records import ServerRecords
+from .options import CONCURRENCY, WorkerOptions
 from .policy import Policies
 from .retries import SHORT_WAIT_S, Retries
 from .running import job_log
@@ -45,6 +47,7 @@ from .settling.completer import Completer
 from .settling.death_reporter import DeathReporter
 from .upkeep.declarer import Declarer
 from .upkeep.delivery import Delivery
+from .upkeep.heartbeat import Heartbeat
 from .upkeep.maintenance import Maintenance
 from .upkeep.permissions import check_permissions
 from .workload import Workload
@@ -52,8 +55,6 @@ from .workload import Workload
 if TYPE_CHECKING:
     from ..outbox.relay import OutboxRelay
     from ..queue.repeats import Repeat
-    from .integrations.database_pools import PoolWatcher
-    from .upkeep.heartbeat import Heartbeat
 
 KEEPER_STOP_TIMEOUT_S = 0.5
 RELEASE_TIMEOUT_S = 1.0
@@ -79,7 +80,7 @@ class Worker:
     Args:
         queue: the queue to process, from ``conn.queue``. The worker opens one more connection to extend leases,
             and claims no jobs without it.
-        handler: ``async (job) -> outcome or None``.
+        handler: the result of `emq.tasks`, or ``async (job) -> outcome or None``.
         batch: ``async (jobs) -> mapping of id to outcome, or None``.
         options: see :class:`emq.WorkerOptions`.
 
@@ -91,7 +92,7 @@ class Worker:
     def __init__(
         self,
         queue: Queue,
-        handler: EachHandler | None = None,
+        handler: EachHandler | Workload | None = None,
         *,
         batch: BatchHandler | None = None,
         options: WorkerOptions | None = None,
@@ -114,7 +115,7 @@ class Worker:
         self._stopping = asyncio.Event()
         self._retries = Retries(queue.name, self._stopping, self._options.lease_ms)
         self._keeper = LeaseKeeper(conn.url, queue.name, self._options.lease_ms, wire=conn.wire)
-        self._workload = self._read_workload(any_handler := batch if handler is None else handler)
+        self._workload = self._read_workload(handler)
         self._delivery = Delivery(queue, self._workload, self._retries)
         self._waiting = Waiting(queue, self._retries)
         self._maintenance = Maintenance(
@@ -125,7 +126,7 @@ class Worker:
         self._completer = Completer(
             self._jobs, self._retries, self._on_settled, self._publisher, self._death_reporter.add
         )
-        policies = Policies(self._options, any_handler, self._workload)
+        policies = Policies(self._options, self._workload)
         own_middleware = [*django_state.middleware(), *options.middleware] if options.middleware else []
         middleware = [*sentry.middleware(), *job_log.middleware(), *own_middleware]
         self._finishing: Finishing | None = None
@@ -139,14 +140,15 @@ class Worker:
                 "a worker must have exactly one handler: Worker(queue, handler), or Worker(queue, batch=handler)"
             )
         if batch is None:
-            work, jobs_per_call = handlers.each(cast(EachHandler, handler), middleware, policies.delay_of), 1
-        elif Workload.is_carried_by(batch) and not (options.middleware or hasattr(batch, "__wrapped__")):
+            each = self._workload.run or cast(EachHandler, handler)
+            work, jobs_per_call = handlers.each(each, middleware, policies.delay_of), 1
+        elif isinstance(batch, Workload):
             raise MalformedArgument(
                 "a task takes one job, so pass emq.tasks(...) as the handler, not as batch"
             )
         else:
             work, jobs_per_call = handlers.batch(batch, middleware), self._options.batch
-        self._records = JobRecords(queue, self._options.lease_ms)
+        self._records = ServerRecords(queue, self._options.lease_ms)
         self._dispatcher = Dispatcher(
             self._decide(work),
             jobs_per_call,
@@ -268,13 +270,13 @@ class Worker:
 
     async def _serve(self, until_empty: bool) -> None:
         enable_loggers()
-        self._workload.adopt(self._queue.name)
         self._guard = guard = LoopGuard(
             self._queue, self._options.lease_ms, self._dispatcher, self._completer
         )
         gate = LeaseGate(self._queue.name, self._retries, self._dispatcher.changed)
         heartbeat = self._make_heartbeat()
-        watches = [guard.watch, gate.watch, heartbeat.run, check_permissions, self._make_pool_watcher().watch]
+        pools = PoolWatcher(self._dispatcher.slots, self._outbox_relay.store if self._outbox_relay else None)
+        watches = [guard.watch, gate.watch, heartbeat.run, check_permissions, pools.watch]
 
         async def watch_from_keeper(connect: Callable[[], Awaitable[Queue]]) -> None:
             await asyncio.gather(*(watch(connect) for watch in watches), return_exceptions=True)
@@ -538,14 +540,7 @@ class Worker:
         return work
 
     def _make_heartbeat(self) -> Heartbeat:
-        from .upkeep.heartbeat import Heartbeat  # deferred: producers do not need it
-
         return Heartbeat(self._dispatcher, self._declarer, self._options.beat_ms, self._health)
-
-    def _make_pool_watcher(self) -> PoolWatcher:
-        from .integrations.database_pools import PoolWatcher  # deferred: producers do not need it
-
-        return PoolWatcher(self._dispatcher.slots, self._outbox_relay.store if self._outbox_relay else None)
 
     def _health(self) -> dict[str, Any]:
         outbox = {"outbox": self._outbox_relay.problem} if self._outbox_relay else {}

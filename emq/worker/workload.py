@@ -1,44 +1,39 @@
-"""The description of an application's tasks, which comes with their handler.
+"""`Workload`: an application's tasks, in the form in which a worker runs them.
 
-`emq.App` and the Django backend build it. The worker, the command and the test helpers read it.
+`emq.tasks` and the Django backend build it. The worker, the command and the test helpers read it.
 """
 
 from __future__ import annotations
 
 import asyncio
-import logging
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
-from weakref import WeakKeyDictionary, WeakSet
+
+from ..errors import MalformedArgument
 
 if TYPE_CHECKING:
-    from ..connection.connector import Connector
+    from ..app.job import HeldJob
+    from ..app.lifespan import Lifespan
     from ..outbox.relay import OutboxRelay
     from ..outbox.store import RunBlocking, Store
+    from ..queue.connector import Connector
     from ..queue.declarations import Declarations
     from ..queue.jobs import Queue
     from ..results import Claim, Unrunnable
-    from .job import HeldJob
-    from .options import Lifespan
-
-ATTRIBUTE = "__emq_workload__"
-"""Where a handler has its workload. `functools.wraps` copies it to a wrapper."""
-
-log: logging.Logger = logging.getLogger("emq.worker")
-
-all_apps: WeakSet[Any] = WeakSet()
-"""Every `emq.App` in this process."""
-
-unadopted_apps: WeakKeyDictionary[Any, Callable[[Any, str], bool]] = WeakKeyDictionary()
-"""The apps that no worker has run yet. Each has a function that says whether it needs a worker to fill a queue."""
+    from .handlers import EachHandler
+    from .options import JobPolicy
 
 
 @dataclass(eq=False, slots=True)
 class Workload:
-    """What a worker must know of its tasks before it claims their jobs. The defaults describe a raw handler.
+    """A set of tasks, with what a worker must know before it claims their jobs. The defaults describe a raw handler.
+
+    It is not a function, because a wrapper around it would hide all of this from the worker.
 
     Attributes:
+        run: the handler, which runs the task that a job names.
+        policy_for: returns the options of the task that a payload names. It is ``None`` if no task has any.
         apps: the apps that the tasks belong to. Each has the ``url`` of its server.
         queues: the queues that the tasks name.
         outbox: returns the table that the worker relays. An app may get it in its lifespan.
@@ -49,7 +44,7 @@ class Workload:
         finishes_single_attempts: whether it also waits for every job that could not run again.
         other_queues: returns the queues that the apps use besides, such as those that calls have chosen.
         turn: a lock that each call holds, so that the workers of several queues run one job at a time between them.
-        marks_start: whether the handler calls `emq.worker.running.slots.start_with` to mark its own jobs.
+        marks_start: whether the handler calls `emq.worker.slots.start_with` to mark its own jobs.
         in_test_thread: runs a blocking call in the only thread that sees a test's transaction.
         refusal_for: returns why the handler cannot run a job, if it can tell in advance.
         report_death: is told the queue, the id and the fencing token of each job that the worker has dead-lettered.
@@ -58,6 +53,8 @@ class Workload:
         unsupported: for each task that this operating system cannot run, its queue and the reason.
     """
 
+    run: EachHandler | None = None
+    policy_for: Callable[[bytes], JobPolicy | None] | None = None
     apps: Collection[Any] = ()
     queues: Sequence[str] = ()
     outbox: Callable[[], Store | None] = lambda: None
@@ -79,17 +76,19 @@ class Workload:
 
     @staticmethod
     def of(handler: object) -> Workload:
-        """Return the workload of a handler."""
-        return getattr(handler, "__dict__", {}).get(ATTRIBUTE) or Workload()
+        """Return what a worker was given if that is a workload, and otherwise the workload of a raw handler."""
+        return handler if isinstance(handler, Workload) else Workload()
 
-    @staticmethod
-    def is_carried_by(handler: object) -> bool:
-        """Return whether a handler is known to run tasks, rather than to take raw payloads."""
-        return ATTRIBUTE in getattr(handler, "__dict__", {})
+    def __repr__(self) -> str:
+        return f"<Workload for queues {', '.join(self.queues)}>"
 
-    def is_app_queue(self, queue: str) -> bool:
-        """Return whether the payloads in the worker's queue are an app's calls, even if a wrapper hides that app."""
-        return bool(self.apps) or any(app._sends_calls_to(queue) for app in list(all_apps))
+    if not TYPE_CHECKING:
+
+        def __call__(self, *args: object, **kwargs: object) -> None:
+            raise MalformedArgument(
+                "emq.tasks(...) cannot be called or wrapped, because the worker must read its outbox, schedules and "
+                "limits: pass it to the worker itself, and turn the wrapper into emq.App(middleware=[...])"
+            )
 
     def must_finish(self, rerun_interrupted: bool) -> Callable[[HeldJob], bool] | None:
         """Return a test for the jobs that a shutdown waits for, or ``None`` if it waits for none."""
@@ -106,23 +105,3 @@ class Workload:
 
             self._relay = relay.OutboxRelay(outbox, conn, self.queues, database.Database(outbox, self.turn))
         return self._relay
-
-    def adopt(self, queue: str) -> None:
-        """Note that a worker starts. Warn now if its handler may hide an app, because no job might come to show it."""
-        for app, needs_worker in list(unadopted_apps.items()):
-            if app in self.apps:
-                unadopted_apps.pop(app, None)
-            elif not self.apps and needs_worker(app, queue):
-                warn_of_hidden([app], queue)
-
-
-def warn_of_hidden(apps: Collection[Any], queue: str) -> None:
-    """Warn, once for each app, that a worker runs its queue without its workload."""
-    if [app for app in apps if unadopted_apps.pop(app, None)]:
-        log.warning(
-            "the handler of queue %s hides its emq.App, so this worker has not adopted the app's URL, outbox, "
-            "schedules, limits, priorities, lifespan or finish=True. Run the app itself, and turn the wrapper into "
-            "middleware: emq.App(middleware=[...])",
-            queue,
-            extra={"event_key": "emq.tasks.app_hidden"},
-        )

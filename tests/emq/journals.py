@@ -9,8 +9,9 @@ from typing import Any
 
 import emq
 from emq.keys import Keyspace
-from emq.monitoring.journal import BOUNDS_S, FAILURES, HOUR_MS, MINUTE_MS, Entry, write_heartbeat
+from emq.monitoring.journal import BOUNDS_S, FAILURES, HOUR_MS, MINUTE_MS, write_heartbeat
 from emq.monitoring.status import Status
+from emq.queue.declarations import Entry
 
 
 async def problems(*queues: emq.Queue) -> list[tuple[str, str]]:

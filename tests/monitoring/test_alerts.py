@@ -35,10 +35,10 @@ from codemojex.store.engine import open_store
 from codemojex.testing.setup import Servers, Setup, running_game
 from emq.monitoring import metrics as emq_metrics
 from emq.monitoring.findings import Kind
+from emq.monitoring.stats import LeaseStats, WorkerStats
 from emq.queue.admin import Admin
 from emq.queue.views import Ages
 from emq.results import Counts
-from emq.worker.options import LeaseStats, WorkerStats
 from tests.emq.journals import add_worker
 from tests.monitoring.makers import heartbeat
 from tests.monitoring.promql import Samples, evaluate, selectors

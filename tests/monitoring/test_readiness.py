@@ -20,7 +20,7 @@ from codemojex.monitoring.readiness import (
     server_readiness,
     worker_readiness,
 )
-from emq.worker.options import WorkerStats
+from emq.monitoring.stats import WorkerStats
 from tests.monitoring.coverage import run_all
 
 NOW = 1_000.0

@@ -15,9 +15,9 @@ from emq.monitoring.metrics import (
     _task_metrics,
     of_worker,
 )
+from emq.monitoring.stats import WorkerStats
 from emq.queue.views import Ages
 from emq.results import Counts
-from emq.worker.options import WorkerStats
 from tests.reference.markdown import code, page, table
 
 COLUMNS = ("Metric", "Type", "Label", "Description")

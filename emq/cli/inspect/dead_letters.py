@@ -8,9 +8,9 @@ from typing import Annotated
 
 import typer
 
-from ...connection.connector import Connector
 from ...monitoring.display import describe_lane, format_ago, format_call, format_count, text
 from ...monitoring.previews import Previews
+from ...queue.connector import Connector
 from ...queue.dead_letter_log import task_name
 from ...queue.search import DeadGroup, Search
 from ...queue.views import DeadLetter

@@ -7,7 +7,6 @@ from typing import Annotated
 
 import typer
 
-from ...connection.connector import Connector
 from ...monitoring.display import (
     NO_RUNS,
     NO_WORKERS,
@@ -21,6 +20,7 @@ from ...monitoring.display import (
 from ...monitoring.fleet import longest_running, ranked_tasks, ranked_workers
 from ...monitoring.journal import TaskRow, WorkerRow, watched_queues
 from ...monitoring.work_names import work_name
+from ...queue.connector import Connector
 from ..shell import DEFAULT_URL, Json, Url, echo, print_json, read_from, show
 
 _LONGEST_JOBS = 10

@@ -11,7 +11,6 @@ from typing import Annotated
 
 import typer
 
-from ...connection.connector import Connector
 from ...connection.resp import checked
 from ...errors import EmqError
 from ...ids import is_valid
@@ -20,6 +19,7 @@ from ...monitoring.display import describe_lane, format_age, format_ago, format_
 from ...monitoring.fleet import Start, read_starts
 from ...monitoring.previews import JSON_LOG_BYTES, PAGE_LOG_BYTES, Previews
 from ...queue.admin import LOG_LINE_LIMIT, Admin
+from ...queue.connector import Connector
 from ...queue.search import Search
 from ...queue.views import JobRow, State
 from ..shell import (

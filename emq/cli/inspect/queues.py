@@ -18,7 +18,6 @@ from rich.console import Group
 from rich.live import Live
 from rich.table import Table
 
-from ...connection.connector import Connector
 from ...errors import ServerRefused
 from ...monitoring.display import format_age, format_rate, lane_name
 from ...monitoring.facts import Snapshot, take_snapshot
@@ -26,6 +25,7 @@ from ...monitoring.findings import Kind
 from ...monitoring.journal import watched_queues
 from ...monitoring.status import Status, signs_of_no_worker
 from ...queue.admin import Admin
+from ...queue.connector import Connector
 from ...queue.lanes import Lanes
 from ..shell import (
     DEFAULT_URL,

@@ -8,7 +8,6 @@ from typing import Annotated
 
 import typer
 
-from ...connection.connector import Connector
 from ...monitoring.display import (
     describe_lane,
     format_call,
@@ -22,6 +21,7 @@ from ...monitoring.display import (
 from ...monitoring.journal import read_last_runs
 from ...monitoring.previews import Previews
 from ...queue.admin import Admin
+from ...queue.connector import Connector
 from ...queue.dead_letter_log import task_name
 from ...queue.declarations import tasks_of_lanes
 from ...queue.repeats import Repeat

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from datetime import timedelta
 
 from ...backoff import exponential, fixed
-from ...connection.connector import REMEMBER_MS
+from ...connection.transport import REMEMBER_MS
 from ...support.loggers import enable_loggers
 from ...support.output import LOG_LAYOUT, LOG_LAYOUT_WITH_PID
 from ...worker.options import BEAT_MS, WorkerOptions

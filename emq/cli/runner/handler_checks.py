@@ -8,8 +8,8 @@ import inspect
 import logging
 from typing import Any, get_args
 
+from ...app.job import HeldJob
 from ...support.signatures import signature
-from ...worker.job import HeldJob
 from ...worker.workload import Workload
 from .config import Config
 from .loading import LoadError
@@ -19,7 +19,9 @@ log: logging.Logger = logging.getLogger("emq.worker")
 
 def check_batch_flag(config: Config, handler: Any) -> None:
     """Raise ``LoadError`` if ``--batch`` is certainly wrong or missing, and warn if it only seems to be."""
-    if config.batch and Workload.is_carried_by(handler):
+    if isinstance(handler, Workload):
+        if not config.batch:
+            return
         raise LoadError(
             f"--batch is for a handler that takes a list of jobs, but {config.handler} runs tasks, which take one job "
             "each; remove --batch, and set the number of jobs that run at once with --concurrency"

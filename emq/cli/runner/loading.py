@@ -12,9 +12,9 @@ from difflib import get_close_matches
 from operator import attrgetter
 from typing import Any
 
-from ...connection.connector import Connector
 from ...connection.urls import parse_url
 from ...errors import EmqError, MalformedArgument
+from ...queue.connector import Connector
 from ...results import described
 from ...support.background import is_async
 from ...support.signatures import accepts
@@ -32,21 +32,22 @@ class LoadError(EmqError):
 
 
 def load_handler(path: str, *, has_middleware: bool = False) -> Any:
-    """Return the handler at ``MODULE:NAME``. An app or a single task is wrapped in a handler.
+    """Return the handler at ``MODULE:NAME``. For an app or a single task, return its workload.
 
     Args:
         has_middleware: whether a middleware calls the handler, and so may pass it further arguments.
     """
-    from ...app import App  # the other commands start faster without it
-    from ...app.definition import BaseTask
-    from ...app.running.apps import tasks
+    from ...app.app_task import AppTask
+    from ...app.application import App
+    from ...worker.tasks.apps import tasks
 
     handler = _load(path, "the handler")
     try:
-        handler = tasks(handler) if isinstance(handler, App | BaseTask) else handler
+        handler = tasks(handler) if isinstance(handler, App | AppTask) else handler
     except MalformedArgument as error:
         raise LoadError(str(error)) from error
-    if not (is_async(handler) and (has_middleware or accepts(handler, 1))):
+    is_function = is_async(handler) and (has_middleware or accepts(handler, 1))
+    if not (is_function or isinstance(handler, Workload)):
         raise LoadError(
             f"{path} must be an async function that takes one job, a task or an emq.App, "
             f"not {handler!r:.80}{_suggest_app(path)}"
@@ -56,7 +57,7 @@ def load_handler(path: str, *, has_middleware: bool = False) -> Any:
 
 def _suggest_app(path: str) -> str:
     """Return the end of an error message, which names the `emq.App` in the module of ``path`` if there is one."""
-    from ...app import App
+    from ...app.application import App
 
     module = path.partition(":")[0]
     apps = [name for name, value in vars(sys.modules[module]).items() if issubclass(type(value), App)]
@@ -120,7 +121,7 @@ async def check_queues(config: Config, workload: Workload, conn: Connector) -> N
 
 
 def _names_app(config: Config) -> bool:
-    from ...app import App
+    from ...app.application import App
 
     return isinstance(_load(config.handler, "the handler"), App)
 

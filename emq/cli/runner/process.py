@@ -12,8 +12,9 @@ from collections.abc import AsyncIterator, Callable, Coroutine
 from dataclasses import replace
 from typing import Any, cast
 
-from ...connection.connector import connect
-from ...connection.direct import one_line_per_producer
+from ...app.job import HeldJob
+from ...app.lifespan import Lifespan
+from ...client import connect
 from ...connection.urls import parse_url
 from ...errors import EmqError
 from ...monitoring.metrics import Metric
@@ -21,11 +22,11 @@ from ...queue.jobs import Queue
 from ...results import described
 from ...support.background import start_task
 from ...support.output import escape_unencodable, outlive_terminal, print_promptly
+from ...sync.direct import one_line_per_producer
 from ...worker.integrations.django_caches import warn_of_shared_caches
-from ...worker.job import HeldJob
-from ...worker.options import Lifespan, WorkerOptions
+from ...worker.options import WorkerOptions
 from ...worker.running.finishing import Finishing
-from ...worker.running.slots import has_busy_threads
+from ...worker.slots import has_busy_threads
 from ...worker.worker import Worker
 from ...worker.workload import Workload
 from .config import LIFESPAN_TIMEOUT_S, Config, start_worker_logging

@@ -24,9 +24,9 @@ from dataclasses import dataclass, field
 from ...errors import EmqError
 from ...queue.base import QueueBase
 from ...support.forks import after_fork
-from ..running.call import Call
 from ..settling.completer import Completer
 from ..settling.endings import Postponed
+from .call import Call
 
 POLL_INTERVAL_S = 0.01
 """How often a worker checks the state of the other workers in its process. They poll instead of waiting for an event,

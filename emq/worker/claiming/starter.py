@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import chain
 
+from ...app.job import HeldJob
 from ...queue.base import QueueBase
 from ...support.batcher import Batcher
-from ..job import HeldJob
 from ..retries import Retries
 
 

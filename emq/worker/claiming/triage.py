@@ -25,7 +25,7 @@ crash would bring the number of its expired leases up to its attempt limit.
 
 _EXPIRY_CAUSES = (
     "Its worker crashed or lost its connection, or a call into C held the interpreter lock (GIL) for longer than a "
-    "lease. Run such calls with @emq.task(process=True)"
+    "lease. Run such calls in a task with process=True"
 )
 
 LEASE_EXPIRED_REASON = (
@@ -46,7 +46,7 @@ def triage(
             ordinary.append(job)
             continue
         is_at_most_once = policies.is_at_most_once(limit)
-        reason = dead_letter_reason(claim, limit, is_at_most_once)
+        reason = _dead_letter_reason(claim, limit, is_at_most_once)
         if reason is None and (is_at_most_once or _strikes(claim) < min(SUSPECT_AFTER_EXPIRIES, limit)):
             ordinary.append(job)
         # `refusal` returns an outcome if this worker cannot run the job, for example because it does not know the task.
@@ -69,7 +69,7 @@ def _strikes(claim: Claim) -> int:
     return claim.strikes if isinstance(claim, Suspect) else 0
 
 
-def dead_letter_reason(claim: Claim, limit: int, is_at_most_once: bool) -> str | None:
+def _dead_letter_reason(claim: Claim, limit: int, is_at_most_once: bool) -> str | None:
     """Return why a job with this attempt limit must not run again, or ``None`` if it may."""
     if is_at_most_once and isinstance(claim, Suspect) and claim.may_have_run:
         return LEASE_EXPIRED_REASON

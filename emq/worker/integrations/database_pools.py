@@ -19,7 +19,7 @@ from ...support.pools import pool_limit
 
 if TYPE_CHECKING:
     from ...outbox.store import Store
-    from ..running.slots import SlotPool
+    from ..slots import SlotPool
 
 SAMPLE_INTERVAL_S = 1.0
 PATIENCE_SAMPLES = 10

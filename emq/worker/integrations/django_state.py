@@ -20,7 +20,7 @@ from contextvars import Context, ContextVar, Token, copy_context
 from threading import Thread, get_ident
 from typing import Any, TypeVar
 
-from ..running.slots import after_threads
+from ..slots import after_threads
 from .django_cache_loans import CacheLoan, lend_caches
 from .django_versions import warn_of_unsupported_version
 

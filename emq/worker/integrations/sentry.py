@@ -9,12 +9,12 @@ from collections import deque
 from collections.abc import Awaitable, Callable
 from typing import Any
 
+from ...app.job import HeldJob
 from ...errors import LeaseLost
 from ...queue.dead_letter_log import task_name
 from ...results import Again
-from ..handlers import Middleware
-from ..job import HeldJob
-from ..settling.fates import Fate, fate_of
+from ..fates import Fate, fate_of
+from ..options import Middleware
 
 IS_REPORTED = "emq_is_reported"
 """The attribute that marks another library's log record as being about a dead letter, which has its event already."""

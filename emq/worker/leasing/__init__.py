@@ -1,1 +1,1 @@
-"""Tracks the leases of claimed jobs, and extends them so that they do not expire."""
+"""Extends the leases of claimed jobs, and stores what their handlers report while they hold them."""

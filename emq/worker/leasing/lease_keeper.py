@@ -13,18 +13,20 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from operator import attrgetter
 from typing import TypeAlias
 
+from ...app.lease import Lease, OnLost
 from ...backoff import exponential
-from ...connection.connector import Connector, open_connector
+from ...client import open_connector
 from ...connection.native import Executor, Wire
 from ...durations import Duration, Milliseconds, as_ms, as_seconds
 from ...errors import EmqError, ServerRefused, reason_of
+from ...monitoring.stats import LeaseStats
+from ...queue.connector import Connector
 from ...queue.jobs import Queue
 from ...support.background import call_on, cancel_and_wait, current_loop, wait_at_most
 from ...support.clock import now
 from ..failing_steps import FailingSteps
-from ..job import mark_cancelled
-from ..options import LEASE_MS, LeaseStats
-from .lease import Lease, OnLost
+from ..options import LEASE_MS
+from .records import mark_cancelled
 
 log: logging.Logger = logging.getLogger("emq.leases")
 

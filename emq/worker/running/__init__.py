@@ -1,1 +1,1 @@
-"""Runs handlers in concurrency slots and threads, and deals with calls that time out, block or are cancelled."""
+"""Calls handlers within the concurrency limit, and deals with calls that time out, block or are cancelled."""

@@ -16,22 +16,23 @@ from contextvars import Context, copy_context
 from functools import partial
 from typing import cast
 
-from ...results import Again, Claim, Dead, Later
+from ...app.job import HeldJob, JobRecords
+from ...results import Again, Claim, Later
 from ...support.background import start_task
 from ..claiming import isolation
+from ..claiming.call import Call, CallBuilder
 from ..claiming.prefetch import CLAIM_BATCH_SIZE, Prefetch
 from ..claiming.starter import Starter
-from ..claiming.triage import dead_letter_reason, must_run_alone, triage
+from ..claiming.triage import must_run_alone, triage
 from ..handlers import Outcomes, describe_jobs, format_task_stack
-from ..job import HeldJob, JobRecords
 from ..leasing.lease_keeper import LeaseKeeper
 from ..options import WorkerOptions
-from ..policy import Admitted, JobPolicy, Policies
+from ..policy import Admitted, Policies
 from ..settling.completer import Completer
 from ..settling.endings import Ending, Postponed, Release
 from ..settling.settler import Overdue, Settler
-from .call import Call, CallBuilder
-from .slots import Slot, SlotPool
+from ..slots import Slot, SlotPool
+from .tally import Tally
 
 CANCEL_TIMEOUT_S = 1.0
 """How long a cancelled handler has to clean up."""
@@ -95,9 +96,6 @@ class Dispatcher:
         records: JobRecords,
         policies: Policies,
     ) -> None:
-        # This import is deferred so that a program that only enqueues jobs does not pay for it.
-        from .tally import Tally
-
         self._work = work
         self._jobs_per_call = jobs_per_call
         self._starter = starter
@@ -277,7 +275,7 @@ class Dispatcher:
     def _fill_slots(self) -> None:
         for _ in range(min(self.slots.free, len(self._waiting_calls) - len(self._starting_slots))):
             slot = self.slots.take()
-            slot.on_policy, slot.on_start = self._apply_policy, self._start_with
+            slot.on_start = self._start_with
             self._starting_slots.add(slot)
             slot.task = start_task(self._run(slot), context=self._context.copy())
             slot.task.add_done_callback(partial(self._on_task_done, slot))
@@ -319,7 +317,7 @@ class Dispatcher:
             self._waiting_calls.appendleft(call)
             self.release_waiting()
             return None
-        call.slot, self._call_by_slot[slot] = slot, call
+        call.slot, slot.claim, self._call_by_slot[slot] = slot, call.claim, call
         slot.task.set_name(f"emq-{call.claim.id}")
         return call
 
@@ -368,32 +366,8 @@ class Dispatcher:
             call.set_timer(call.timeout_s, self._time_out, slot)
         return await self._work(jobs) if jobs else {}
 
-    async def _apply_policy(self, slot: Slot, job: HeldJob, policy: JobPolicy) -> HeldJob:
-        """See `emq.worker.running.slots.apply_policy`."""
-        call, policies = self._call_by_slot.get(slot), self._policies
-        if call is None or self._jobs_per_call > 1 or call.override or call.jobs[0].lease is not job.lease:
-            return job
-        if policies.has_policy(call.claim, job.payload):
-            return job
-        # The policy may lower the attempt limit but not raise it. When the job is next claimed, the worker checks its
-        # attempts against the worker's own limit, before it knows the policy. A higher limit in the policy could
-        # therefore not take effect.
-        limit = min(policy.max_attempts or job.max_attempts, job.max_attempts)
-        # Change the list in place. The code that wraps the handler holds the same list, and reads the attempt limit
-        # from it when it reports a failure.
-        cast("list[HeldJob]", call.jobs)[0] = call.jobs[0]._replace(max_attempts=limit)
-        if reason := dead_letter_reason(call.claim, limit, policies.is_at_most_once(limit)):
-            raise Dead(reason)
-        if limit == 1 and not call.needs_mark:
-            await self._mark_running(call)
-        policies.late[job.lease] = policy
-        if policy.timeout_ms is not None:
-            call.timeout_s = policy.timeout_ms / 1000
-            call.set_timer(call.time_left_s, self._time_out, slot)
-        return job._replace(max_attempts=limit)
-
     async def _start_with(self, slot: Slot, first_checkpoint: Awaitable[bool]) -> None:
-        """Implement `emq.worker.running.slots.start_with`.
+        """Implement `emq.worker.slots.start_with`.
 
         While the checkpoint is being stored, the job counts as not started: it cannot time out, and a shutdown
         releases it.
@@ -417,9 +391,7 @@ class Dispatcher:
     async def _mark_running(self, call: Call) -> None:
         """Record on the server that a job has started, from within the job's running handler.
 
-        A job with a single attempt is normally marked as started before its handler is called. This method is for the
-        two cases in which the mark comes later. Either the worker learns only from the handler that the job has a
-        single attempt, or the job's first checkpoint was meant to set the mark but was not stored.
+        This is needed if the job's first checkpoint was meant to set the mark, but was not stored.
 
         Raises:
             Later: the job could not be marked, and has been released back to the queue. The exception ends the handler.
@@ -515,8 +487,6 @@ class Dispatcher:
             else:
                 self.settler.settle(jobs, outcomes)
         finally:
-            if self._policies.late and jobs:
-                self._policies.late.pop(jobs[0].lease, None)
             # This event wakes the worker's claim loop. It is set last, so that the outcomes of these jobs are sent to
             # the server before the next claim.
             self.changed.set()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 from collections.abc import Awaitable, Callable
 
-from ..job import HeldJob
+from ...app.job import HeldJob
 
 log: logging.Logger = logging.getLogger("emq.worker")
 

@@ -7,10 +7,11 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import Any
 
+from ...app.job import HeldJob
 from ...results import Later
 from ...support.escaping import sanitize_record
-from ..handlers import Middleware, describe_jobs
-from ..job import HeldJob
+from ..handlers import describe_jobs
+from ..options import Middleware
 
 log: logging.Logger = logging.getLogger("emq.jobs")
 log.addFilter(sanitize_record)

@@ -12,18 +12,18 @@ import traceback
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 
+from ...app.job import HeldJob
+from ...app.lease import Lease
 from ...errors import EmqError
 from ...queue.jobs import Queue
 from ...results import Again
 from ...support.background import call_on, wait_at_most
-from ..job import HeldJob
-from ..leasing.lease import Lease
+from ..claiming.call import Call
 from ..settling.completer import Completer
 from ..settling.endings import Ending, send_endings
-from .call import Call
+from ..slots import slot_for_task
 from .dispatcher import Dispatcher
 from .health import STUCK_AFTER_LEASES
-from .slots import slot_for_task
 
 SAMPLE_INTERVAL_S = 0.1
 """How often the guard checks the event loop while the worker holds jobs. If a sixth of the lease duration is shorter,

@@ -17,14 +17,14 @@ from dataclasses import dataclass, field
 from operator import countOf
 from typing import NamedTuple, TypeAlias
 
+from ...app.job import HeldJob
 from ...monitoring.journal import BOUNDS_S, FAILURES, NO_TASK, OTHER_TASKS
 from ...queue.dead_letter_log import task_name
 from ...results import DONE, Later, Outcome, Unrunnable
 from ...support.trace_context import ENVELOPE_PREFIX, TASK_PREFIX
+from ..fates import Fate, fate_of
 from ..handlers import Outcomes
-from ..job import HeldJob
 from ..settling.endings import Postponed
-from ..settling.fates import Fate, fate_of
 
 MAX_TASKS = 1_000
 MAX_NAME_BYTES = 200

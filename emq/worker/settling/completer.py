@@ -10,14 +10,14 @@ from collections import Counter, deque
 from collections.abc import Callable, Sequence
 from functools import partial
 
+from ...app.job import HeldJob
+from ...app.lease import Lease
 from ...errors import Closed, EmqError, ServerRefused, Uncertain
 from ...queue.base import QueueBase
 from ...queue.dead_letter_log import task_name
 from ...queue.events import EventPublisher
 from ...results import Dead, Later, Refused, Result, Settlement
 from ...support.background import call_on
-from ..job import HeldJob
-from ..leasing.lease import Lease
 from ..retries import Retries
 from .endings import Answer, Ending, Place, Postponed, Release, answers_to, send_endings
 

@@ -11,7 +11,9 @@ from enum import Enum
 from functools import partial
 from typing import Literal, NamedTuple, TypeAlias, cast
 
-from ...connection.connector import REMEMBER_MS
+from ...app.job import HeldJob
+from ...app.lease import Lease
+from ...connection.transport import REMEMBER_MS
 from ...errors import Gone, NotSent, ServerRefused, Stale, Uncertain
 from ...keys import Keyspace
 from ...queue.base import QueueBase
@@ -31,9 +33,7 @@ from ...results import (
     error_text,
     shortened,
 )
-from ..job import HeldJob
-from ..leasing.lease import Lease
-from .fates import Fate, fate_of
+from ..fates import Fate, fate_of
 
 MAX_CONCURRENT_RETRIES = 8
 

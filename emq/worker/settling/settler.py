@@ -10,12 +10,12 @@ import logging
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
+from ...app.job import HeldJob
 from ...results import DONE, Again, Dead, Outcome
 from ..handlers import Outcomes, describe_jobs
-from ..job import HeldJob
 from ..leasing.lease_keeper import LeaseKeeper
 from ..policy import Policies
-from ..running.slots import Slot
+from ..slots import Slot
 from .completer import Completer
 from .endings import Ending, Place, Release
 

@@ -12,8 +12,7 @@ from ...support.background import call_on, wait_at_most
 from ..retries import Retries
 
 if TYPE_CHECKING:
-    from ...monitoring.journal import Entry
-    from ...queue.declarations import Declarations
+    from ...queue.declarations import Declarations, Entry
     from ...queue.repeats import Repeat
 
 SYNC_INTERVAL_S = 15.0

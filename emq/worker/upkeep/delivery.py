@@ -120,19 +120,19 @@ class Delivery:
 
     def wake_hooks(self, has_records: bool) -> None:
         """Ask :meth:`run` to enqueue the hooks now. ``has_records`` is false if the caller does not know of any."""
-        if self._workload.is_app_queue(self._queue.name):
+        if self._workload.apps:
             self._hooks.wakeup.set()
         elif has_records and not self._has_warned:
             self._has_warned = True
             log.warning(
-                "dead jobs in queue %s name on_dead hooks, which stay pending because this worker has no emq.App for "
-                "that queue. If no app uses the queue, delete them as the manual describes under Pending hooks",
+                "dead jobs in queue %s name on_dead hooks, which stay pending because this worker does not run an "
+                "emq.App. If no app uses the queue, delete them as the manual describes under Pending hooks",
                 self._queue.name,
                 extra={"event_key": "emq.worker.hooks_left"},
             )
 
     async def _drain_hooks(self) -> bool:
-        if self._workload.is_app_queue(self._queue.name):
+        if self._workload.apps:
             self._has_enqueued_hooks |= await enqueue_hooks(self._queue)
         return True
 

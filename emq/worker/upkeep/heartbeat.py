@@ -19,7 +19,8 @@ from collections.abc import Awaitable, Callable, Iterator, Sequence
 from typing import Any, NamedTuple
 
 from ...errors import Closed, NotSent, ServerRefused, Uncertain, reason_of
-from ...monitoring.journal import Entry, write_heartbeat
+from ...monitoring.journal import write_heartbeat
+from ...queue.declarations import Entry
 from ...queue.jobs import Queue
 from ...results import Refused
 from ...support.clock import now

@@ -11,7 +11,7 @@ import time
 from pathlib import Path
 
 import emq
-from emq.worker.policy import JobPolicy
+from emq.worker.options import JobPolicy
 
 
 def say(*words):

@@ -13,11 +13,11 @@ from typing import Any, cast
 import hiredis
 
 import emq
+from emq.connection.nodes import NodeKeeper
 from emq.keys import Keyspace
 from emq.keys import slot as slot_of
 from emq.monitoring import facts, journal
 from emq.monitoring.previews import Previews
-from emq.nodes import NodeKeeper
 from emq.outbox.receipts import Receipts
 from emq.outbox.rows import Row
 from emq.queue import deaths, task_jobs, tick

@@ -8,7 +8,7 @@ import gc
 import pytest
 
 import emq
-from emq import nodes
+from emq.connection import nodes
 from emq.connection.wire import Wire
 from emq.scripts import Script
 from tests.support.proxy import FaultProxy

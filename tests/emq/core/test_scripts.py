@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 import emq
+from emq.connection.nodes import FIRST_REQUEST_CANDIDATES, NodeKeeper
 from emq.keys import NODE_KEYS, Keyspace
 from emq.monitoring import facts, journal
 from emq.monitoring.previews import Previews
-from emq.nodes import FIRST_REQUEST_CANDIDATES, NodeKeeper
 from emq.outbox.receipts import Receipts
 from emq.queue import deaths, task_jobs, tick
 from emq.queue.admin import Admin

@@ -16,8 +16,8 @@ import emq
 from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.limits.shared_rate_limits import SharedBudgets
 from codemojex.play.outbox.priority import Priority
+from emq.client import open_connector
 from emq.connection import delivery, subscription
-from emq.connection.connector import open_connector
 from emq.errors import VersionMismatch
 from emq.keys import PROTOCOL_VERSION, VERSION_KEY, Keyspace
 from emq.queue import admin

@@ -6,8 +6,8 @@ import asyncio
 import time
 
 import emq
+from emq.app.lease import Lease
 from emq.testing import LocalRecords
-from emq.worker.leasing.lease import Lease
 from emq.worker.policy import Policies
 from emq.worker.running.dispatcher import Dispatcher
 from emq.worker.workload import Workload

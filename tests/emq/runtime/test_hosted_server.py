@@ -16,7 +16,7 @@ import pytest
 
 import emq
 from emq import sync
-from emq.connection.loop_thread import LoopThread
+from emq.sync.loop_thread import LoopThread
 from tests.emq.control.work_command import work_command
 from tests.emq.core.makers import ids
 from tests.support.proxy import FaultProxy

@@ -10,7 +10,7 @@ from functools import partial
 
 import pytest
 
-from emq.worker.running.threads import JobThreads
+from emq.worker.threads import JobThreads
 
 SIZE = 8
 

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 import emq
 from emq.monitoring import metrics
 from emq.monitoring.metrics import Metric
-from emq.worker.options import WorkerStats
+from emq.monitoring.stats import WorkerStats
 from tests.emq.runtime.conftest import enqueued, steal
 from tests.support.steps import age_on_server, extend_now
 from tests.support.waiting import running, until

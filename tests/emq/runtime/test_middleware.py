@@ -11,8 +11,7 @@ import emq
 from emq import HeldJob
 from emq.backoff import fixed
 from emq.errors import MalformedArgument
-from emq.worker.handlers import Middleware
-from emq.worker.options import WorkerOptions
+from emq.worker.options import Middleware, WorkerOptions
 from emq.worker.worker import Worker
 from tests.support.waiting import running, until
 

@@ -12,8 +12,9 @@ from collections.abc import AsyncIterator
 import pytest
 
 import emq
-from emq import ids, nodes
-from emq.connection.connector import open_connector
+from emq import ids
+from emq.client import open_connector
+from emq.connection import nodes
 from emq.ids import ECHOMQ_NODE, NODES, process_minter
 from emq.worker.leasing.lease_keeper import LeaseKeeper
 from tests.support.proxy import FaultProxy

@@ -14,7 +14,7 @@ from emq import metrics
 from emq.errors import MalformedArgument
 from emq.monitoring import prometheus
 from emq.monitoring.metrics import Metric
-from emq.worker.options import WorkerStats
+from emq.monitoring.stats import WorkerStats
 from tests.support.requirements import needs_proc
 
 

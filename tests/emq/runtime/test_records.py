@@ -12,7 +12,7 @@ from emq.backoff import fixed
 from emq.errors import LeaseLost
 from emq.queue.admin import Admin
 from emq.testing import LocalRecords, held_job
-from emq.worker.job import JobRecords
+from emq.worker.leasing.records import ServerRecords
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, steal
@@ -111,7 +111,7 @@ async def test_held_job_keeps_records_in_memory() -> None:
 async def job_behind(conn: emq.Connector, jobs: emq.Queue) -> HeldJob:
     """Return a new job of ``jobs`` that writes its records through ``conn``."""
     (id,) = await enqueued(jobs, 1)
-    return held_job(id=id)._replace(records=JobRecords(conn.queue(jobs.name), 30_000))
+    return held_job(id=id)._replace(records=ServerRecords(conn.queue(jobs.name), 30_000))
 
 
 async def test_only_checkpoints_raise_during_an_outage(
@@ -142,10 +142,10 @@ async def test_a_silent_server_does_not_stall_a_job_and_gets_the_newest_lines_in
         job, next_job = await job_behind(conn, direct_jobs), await job_behind(conn, direct_jobs)
         proxy.freeze()
 
-        monkeypatch.setattr("emq.worker.running.notes.MAX_BACKLOG", 3)
-        monkeypatch.setattr("emq.worker.running.notes.MAX_WAIT_S", 0.01)
+        monkeypatch.setattr("emq.worker.leasing.notes.MAX_BACKLOG", 3)
+        monkeypatch.setattr("emq.worker.leasing.notes.MAX_WAIT_S", 0.01)
         await job.log("0")
-        monkeypatch.setattr("emq.worker.running.notes.MAX_WAIT_S", 3_600)  # no later call may wait at all
+        monkeypatch.setattr("emq.worker.leasing.notes.MAX_WAIT_S", 3_600)  # no later call may wait at all
         # The frozen connection now counts as stalled, so the next job's log line uses a new one.
         monkeypatch.setattr("emq.connection.wire.STALLED_AFTER_S", 0)
         async with asyncio.timeout(60):

@@ -12,8 +12,8 @@ import pytest
 
 import emq
 from emq import sync
-from emq.connection.loop_thread import LoopThread
 from emq.scripts import script
+from emq.sync.loop_thread import LoopThread
 from tests.emq.core.makers import ids
 from tests.support.proxy import FaultProxy
 from tests.support.waiting import until

@@ -22,7 +22,6 @@ import pytest
 import redis
 
 import emq
-from emq.app.running import processes
 from emq.cli import console
 from emq.cli.main import main
 from emq.console.site import Site
@@ -31,6 +30,7 @@ from emq.errors import NoServer
 from emq.queue import admin
 from emq.support import clock
 from emq.testing import queue_server, run_until_empty
+from emq.worker.tasks import processes
 from tests.platforms.windows.__main__ import CHECKS
 from tests.support.servers import Kind, require_server
 from tests.support.waiting import until
@@ -39,8 +39,8 @@ ROOT = Path(__file__).parents[3]
 NAME = "Łukasz é 🍎"
 
 PROJECT = """
-import emq, emq.app.running.processes
-emq.app.running.processes._IS_UNIX = False
+import emq, emq.worker.tasks.processes
+emq.worker.tasks.processes._IS_UNIX = False
 app = emq.App()
 
 @app.task(queue="images", process=True)

@@ -194,7 +194,7 @@ async def test_worker_replaces_an_unresponsive_connection(
     async def handle(job: HeldJob) -> None: ...
 
     async with await emq.connect(proxy.url) as conn:
-        monkeypatch.setattr("emq.connection.connector._BLOCK_MARGIN_S", 0.2)
+        monkeypatch.setattr("emq.connection.transport._BLOCK_MARGIN_S", 0.2)
         monkeypatch.setattr(conn, "_timeout_s", 0.2)
         async with running(Worker(conn.queue(queue), handle, options=OPTIONS)) as worker:
             await until_idle(worker)

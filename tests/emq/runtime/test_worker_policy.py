@@ -10,7 +10,7 @@ import pytest
 import emq
 from emq.backoff import fixed
 from emq.testing import run_until_empty
-from emq.worker.policy import JobPolicy
+from emq.worker.options import JobPolicy
 
 OPTIONS = emq.WorkerOptions(max_attempts=3, backoff=fixed(0))
 

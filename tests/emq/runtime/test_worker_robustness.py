@@ -148,7 +148,7 @@ async def test_stop_is_bounded_by_the_grace_period_when_the_server_hangs(
     own_real_server: ServerProcess, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # One job is running, and a claim with a long timeout is in flight to a frozen server.
-    monkeypatch.setattr("emq.connection.connector._BLOCK_MARGIN_S", 2.0)
+    monkeypatch.setattr("emq.connection.transport._BLOCK_MARGIN_S", 2.0)
     async with await emq.connect(own_real_server.url + "&socket_timeout=2") as conn:
         jobs, go, claiming = emq.Queue(conn, queue), asyncio.Event(), asyncio.Event()
         await enqueued(jobs, 1)

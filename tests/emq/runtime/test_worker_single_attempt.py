@@ -13,8 +13,8 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from emq.scripts import script
-from emq.worker.policy import JobPolicy
-from emq.worker.running.slots import start_with
+from emq.worker.options import JobPolicy
+from emq.worker.slots import start_with
 from emq.worker.workload import ATTRIBUTE, Workload
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, find_inconsistencies

@@ -14,9 +14,8 @@ import emq
 from emq import HeldJob
 from emq.backoff import fixed
 from emq.queue.dead_letters import DeadLetters
-from emq.worker.options import WorkerOptions
-from emq.worker.policy import JobPolicy
-from emq.worker.running.slots import apply_policy
+from emq.worker.options import JobPolicy, WorkerOptions
+from emq.worker.slots import apply_policy
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, steal
 from tests.emq.runtime.working import WorkerProcess

@@ -4,7 +4,7 @@ import pytest
 
 import emq
 from emq.app.returns import RefusedResult
-from emq.app.running.child_protocol import ChildTraceback, decode_reply, encode_raised, encode_returned
+from emq.worker.tasks.child_protocol import ChildTraceback, decode_reply, encode_raised, encode_returned
 from tests.emq.tasks.process_tasks import Custom
 
 OUTCOMES = [emq.Again(5, error="é\ud800", traceback="t"), emq.Later(7), emq.Dead("why", traceback="t")]

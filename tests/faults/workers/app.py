@@ -12,7 +12,7 @@ from functools import cached_property
 import emq
 from emq.support.clock import now
 from emq.worker.handlers import EachHandler
-from emq.worker.policy import JobPolicy
+from emq.worker.options import JobPolicy
 from tests.faults.workers import hooks, releases
 from tests.faults.workers.journal import Run, is_first_time, record
 

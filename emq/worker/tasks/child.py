@@ -1,4 +1,4 @@
-"""The main loop of a task's child process; see `emq.app.running.processes`.
+"""The main loop of a task's child process; see `emq.worker.tasks.processes`.
 
 For each job, the child receives the task's import location and confirms that it has imported the task. It then receives
 the payload and replies with the outcome.
@@ -22,17 +22,17 @@ from functools import cache, partial
 from types import ModuleType
 from typing import Any, cast
 
+from ...app.arguments import parse_payload
+from ...app.definition import TaskDefinition
 from ...results import DONE
 from ...support.background import run_now
 from ...support.escaping import SafeFormatter
 from ...support.output import LOG_LAYOUT_WITH_PID, escape_unencodable, outlive_terminal, print_promptly
 from ...support.signals import hangup_would_kill
 from ...support.subprocesses import die_with_parent
-from ...worker.integrations.django_connections import call_with_fresh_connections, with_fresh_connections
-from ...worker.integrations.django_state import call_with_own_state
-from ...worker.integrations.flask_contexts import note_inherited, own_context
-from ..arguments import parse_payload
-from ..definition import Task
+from ..integrations.django_connections import call_with_fresh_connections, with_fresh_connections
+from ..integrations.django_state import call_with_own_state
+from ..integrations.flask_contexts import note_inherited, own_context
 from .child_protocol import LENGTH_PREFIX, Location, encode_raised, encode_returned, frame_message
 from .runner import Runner
 
@@ -67,9 +67,6 @@ def main() -> None:
 class _ChildRunner(Runner):
     """Runs a plain ``def`` task in the main thread, without an event loop. There is no job."""
 
-    def invoke(self, job: object, values: Any) -> Any:
-        return self.task.arguments.call(None, values)
-
     async def in_thread(self, function: Callable[[], object]) -> object:
         value = call_with_fresh_connections(function)
         return asyncio.run(_await_value(value)) if inspect.isawaitable(value) else value
@@ -102,7 +99,7 @@ def _reset_after_fork(channel: socket.socket) -> None:
 @cache
 def _load(location: Location) -> Runner:
     module = _load_script(location.script) if location.script else importlib.import_module(location.module)
-    return _ChildRunner(Task(getattr(module, location.attribute), name=location.name))
+    return _ChildRunner(TaskDefinition(getattr(module, location.attribute), name=location.name))
 
 
 @cache

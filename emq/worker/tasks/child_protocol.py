@@ -12,8 +12,8 @@ import sys
 from functools import reduce
 from typing import Any, NamedTuple
 
+from ...app.returns import RefusedResult
 from ...results import DONE, Again, Dead, Later, Result, cause_of, described, error_text, format_traceback
-from ..returns import RefusedResult
 
 LENGTH_PREFIX = struct.Struct("!Q")
 

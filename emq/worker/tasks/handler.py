@@ -6,16 +6,16 @@ import logging
 from collections.abc import Iterable
 from datetime import timedelta
 
+from ...app.arguments import PAYLOAD_PREFIX, parse_payload
+from ...app.job import HeldJob
+from ...app.returns import RefusedResult
 from ...outbox.rows import KEPT_ID_MS
+from ...queue.dead_letter_log import task_name
 from ...queue.settling import MIN_KEPT_ID_MS
 from ...results import WAIT_FOR_WORKER, Again, Claim, Dead, Unrunnable
-from ...worker.handlers import EachHandler
-from ...worker.job import HeldJob
-from ...worker.policy import JobPolicy
-from ...worker.running.slots import apply_policy, current_queue
-from ...worker.workload import ATTRIBUTE, Workload, warn_of_hidden
-from ..arguments import PAYLOAD_PREFIX, parse_payload
-from ..returns import RefusedResult
+from ..options import JobPolicy
+from ..slots import current_claim
+from ..workload import Workload
 from .runner import Runner
 
 log: logging.Logger = logging.getLogger("emq.worker")
@@ -47,7 +47,14 @@ class TaskHandler:
         self._workload = workload
         self._wait_ms = wait_ms
         self._logged_problems: set[str] = set()
-        workload.refusal_for = self._refusal_for
+        self._has_outbox: bool | None = None
+
+    def attach(self) -> Workload:
+        """Make this the handler of its workload, and return the workload."""
+        workload = self._workload
+        workload.run, workload.refusal_for = self.run, self._refusal_for
+        workload.policy_for = self._policy_for if self.has_policies() else None
+        return workload
 
     def find(self, name: str) -> Runner | None:
         """Return the runner of a task, when its job is claimed."""
@@ -57,39 +64,41 @@ class TaskHandler:
         """Return whether the worker must look up each job's options when it claims the job."""
         return any(runner.policy for runner in self.runners.values())
 
-    def as_function(self) -> EachHandler:
-        """Return the handler as a function with attributes, so that `functools.wraps` copies them to a wrapper."""
-        has_outbox, is_first = self._workload.outbox() is not None, True
+    async def run(self, job: HeldJob) -> object:
+        """Run the task that a job names, and return the job's outcome."""
+        if self._has_outbox is None:  # decided only now, because an app may get its outbox in its lifespan
+            self._has_outbox = self._workload.outbox() is not None
+        runner, values = self._read_call(job.payload)
+        if (claim := current_claim()) is not None and claim.payload is not job.payload:
+            self._require_same_options(runner, claim.payload)
+        if self._has_outbox or job.max_attempts == 1:
+            job.lease.kept_id_ms = max(
+                job.lease.kept_id_ms, KEPT_ID_MS if self._has_outbox else MIN_KEPT_ID_MS
+            )
+        if (remember_ms := runner.task.options.remember_ms) is not None:
+            job.lease._remember_ms = remember_ms
+        outcome = await runner.run(job, values)
+        if type(outcome) is RefusedResult:
+            problem = f"cannot store a result of task {runner.task.name}"
+            self._log_once(problem, f"Its job still completes: {outcome.reason}")
+        return outcome
 
-        async def handle(job: HeldJob) -> object:
-            nonlocal has_outbox, is_first
-            if is_first and (queue := current_queue()) is not None:
-                has_outbox, is_first = self._workload.outbox() is not None, False
-                warn_of_hidden(self._workload.apps, queue)
-            runner, values = self._read_call(job.payload)
-            if runner.policy is not None:
-                job = await apply_policy(job, runner.policy)
-            if has_outbox or job.max_attempts == 1:
-                job.lease.kept_id_ms = max(job.lease.kept_id_ms, KEPT_ID_MS if has_outbox else MIN_KEPT_ID_MS)
-            if (remember_ms := runner.task.options.remember_ms) is not None:
-                job.lease._remember_ms = remember_ms
-            outcome = await runner.run(job, values)
-            if type(outcome) is RefusedResult:
-                problem = f"cannot store a result of task {runner.task.name}"
-                self._log_once(problem, f"Its job still completes: {outcome.reason}")
-            return outcome
+    def _require_same_options(self, runner: Runner, claimed_payload: bytes) -> None:
+        """Refuse a job whose payload a middleware has replaced, if the worker has admitted it with other options."""
+        name, finishing = runner.task.name, self._workload.finishing
+        admitted_with = (self._policy_for(claimed_payload), task_name(claimed_payload) in finishing)
+        if admitted_with != (runner.policy, name in finishing):
+            raise self._refuse(
+                f"a middleware replaced a payload with a call of task {name}, so the worker could not apply that "
+                "task's attempts, timeout, backoff or finish; keep the task's name readable, and change only the "
+                "arguments"
+            )
 
-        # `on_worker_stop` is for a program that calls the handler without a worker.
-        vars(handle).update({ATTRIBUTE: self._workload, "on_worker_stop": self._workload.on_stop})
-        if self.has_policies():
-            vars(handle)["job_policy"] = self._policy_for
-        return handle
-
-    def _policy_for(self, claim: Claim) -> JobPolicy | None:
-        """Find the policy of a claimed job, usually without parsing its payload."""
-        prefix = claim.payload[: claim.payload.find(b'"', len(PAYLOAD_PREFIX))]
+    def _policy_for(self, payload: bytes) -> JobPolicy | None:
+        """Find the policy of a job, usually without parsing its payload."""
+        prefix = payload[: payload.find(b'"', len(PAYLOAD_PREFIX))]
         try:
-            runner = self._by_prefix.get(prefix) or self.find(parse_payload(claim.payload)[0])
+            runner = self._by_prefix.get(prefix) or self.find(parse_payload(payload)[0])
         except Dead:
             return None
         return runner.policy if runner else None

@@ -1,6 +1,6 @@
-"""`connect` opens a `Connector`, which runs commands, scripts and pipelines on the queue server.
+"""`Transport` runs commands, scripts and pipelines on the queue server. `emq.Connector` adds the queues to it.
 
-A :class:`Connector` belongs to the event loop on which it was opened. A process may have several, on different loops
+A transport belongs to the event loop on which it was opened. A process may have several, on different loops
 and threads.
 """
 
@@ -10,35 +10,29 @@ import asyncio
 import functools
 import logging
 import math
-from collections.abc import AsyncIterator, Callable, Coroutine, Generator, Sequence
+from collections.abc import AsyncIterator, Callable, Sequence
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, ParamSpec, cast
+from typing import TYPE_CHECKING, Self, cast
 
-from ..backoff import until_reached
-from ..durations import Duration, Milliseconds, as_ms, as_seconds
-from ..errors import Closed, EmptyPipeline, EmqError
-from ..ids import set_node
-from ..keys import QUEUE_KEYS_PATTERN, queue_name_from_key, slot
-from ..nodes import NodeKeeper
+from ..durations import Duration, as_seconds
+from ..errors import Closed, EmptyPipeline
+from ..keys import slot
 from ..scripts import Script, only_reads
 from .delivery import Delivery
-from .eviction import warn_if_eviction_enabled
 from .frames import Frames, LazySequence, large_indexes
 from .large import SplitDelivery
 from .migration import longest_wait_s
-from .native import Executor, NativeSupport, Wire, is_missing, on_each_primary, resend_missing_calls, scan
+from .native import Executor, NativeSupport, Wire, is_missing, on_each_primary, resend_missing_calls
+from .nodes import NodeKeeper
 from .pool import CLOSED_MESSAGE, Pool
 from .resp import Call, Reply, Word, checked, is_error, pack, pack_items, pack_script
 from .subscription import Subscription, subscribe
 from .urls import parse_url
 
 if TYPE_CHECKING:
-    from ..queue.jobs import Queue
     from .server import Server
     from .stream import Stream
     from .topology import Topology
-
-P = ParamSpec("P")
 
 _BLOCK_MARGIN_S = 5.0
 
@@ -62,138 +56,8 @@ REMEMBER_MS = 300_000
 """How long a completed job's id is remembered. A batch that is resent within this time is deduplicated."""
 
 
-class Connecting(Coroutine[Any, Any, "Connector"]):
-    """The result of :func:`connect`. Await it, or use it in ``async with`` to close the connector on exit."""
-
-    def __init__(self, opening: Coroutine[Any, Any, Connector]) -> None:
-        self._opening = opening
-        self._conn: Connector | None = None
-
-    def __await__(self) -> Generator[Any, None, Connector]:
-        return self._opening.__await__()
-
-    async def __aenter__(self) -> Connector:
-        self._conn = await self._opening
-        return self._conn
-
-    async def __aexit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        if self._conn is not None:
-            await self._conn.close()
-
-    # This method explains a missing `await` at run time. It is hidden from type checkers, so that they still report
-    # the mistake themselves.
-    if not TYPE_CHECKING:
-
-        def __getattr__(self, name: str) -> object:
-            if hasattr(Connector, name):
-                # Close the coroutine, so that Python does not also warn that it was never awaited.
-                self._opening.close()
-                raise AttributeError(
-                    f"this connector is not open and has no {name!r}: write `async with emq.connect(url) as conn:`, "
-                    "or `conn = await emq.connect(url)`"
-                )
-            raise AttributeError(f"{type(self).__name__!r} object has no attribute {name!r}")
-
-    # These methods implement the coroutine protocol, so that `asyncio.create_task` accepts this object.
-
-    def send(self, value: Any) -> Any:
-        return self._opening.send(value)
-
-    def throw(self, *error: Any) -> Any:
-        return self._opening.throw(*error)
-
-    def close(self) -> None:
-        self._opening.close()
-
-
-def _returns_connecting(connect: Callable[P, Coroutine[Any, Any, Connector]]) -> Callable[P, Connecting]:
-    @functools.wraps(connect)
-    def wrapper(*args: P.args, **kwargs: P.kwargs) -> Connecting:
-        return Connecting(connect(*args, **kwargs))
-
-    return wrapper
-
-
-@_returns_connecting
-async def connect(
-    url: str,
-    wire: Wire = "auto",
-    node: int | None = None,
-    *,
-    remember_ms: Milliseconds = REMEMBER_MS,
-    within_s: Duration | None = 0,
-) -> Connector:
-    """Connect to the queue server at ``url`` and check its protocol version.
-
-    ``async with emq.connect(url) as conn:`` closes the connector on exit. If you use ``await emq.connect(url)``
-    instead, close the connector yourself.
-
-    Every job id contains a node id, a number that keeps this process's ids distinct from those of other processes. The
-    process leases its node id from the server, and keeps the lease until its last connector closes. If no node id can
-    be leased, emq logs a warning and uses a random one.
-
-    A warning is logged, once per process, if the server's ``maxmemory-policy`` lets it evict keys.
-
-    Args:
-        url: ``redis://``, ``rediss://``, ``unix://``, or their cluster and sentinel forms; see emq/connection/urls.py.
-        wire: whether to use native commands, which emq's optional server module provides in place of some Lua scripts.
-            4 uses only Lua scripts, 6 requires the native commands, and "auto" uses them if every primary has them.
-        node: this process's node id (0-1023), as an alternative to EMQ_NODE. If you pass it, no node id is leased.
-        remember_ms: how long a completed job's id is remembered, so that a resent job does not run twice. With 0, the
-            id is forgotten immediately, as it is in EchoMQ, the queue whose protocol emq implements.
-        within_s: seconds to keep retrying while the server is unreachable, for a program that may start before its
-            server. Pass 0 to try only once, or ``None`` to retry forever.
-
-    Raises:
-        MalformedUrl: the URL is invalid.
-        Unreachable: no server responded, or it refused the connection.
-        VersionMismatch: the server's queues use another protocol version.
-        NoNative: ``wire=6`` was requested, but a primary lacks the native commands.
-    """
-    if node is not None:
-        set_node(node)
-    remember_ms = as_ms(remember_ms, "remember_ms")
-    open_connection = functools.partial(open_connector, url, wire, remember_ms, check_eviction=True)
-    conn = await until_reached(
-        open_connection, f"the queue server at {parse_url(url).display_url}", log, as_seconds(within_s)
-    )
-    try:
-        await conn._keep_node_leased()
-    except BaseException:
-        await conn.close()
-        raise
-    return conn
-
-
-async def open_connector(
-    url: str, wire: Wire = "auto", remember_ms: int = REMEMBER_MS, *, check_eviction: bool = False
-) -> Connector:
-    """Like :func:`connect`, but lease no node id, and warn about eviction only if ``check_eviction`` is true."""
-    endpoint = parse_url(url)
-    if wire not in (4, 6, "auto"):
-        raise EmqError(f"wire must be 4, 6 or 'auto', not {wire!r}")
-    # This import is deferred, because it loads redis-py, which is slow to import.
-    from .topology import discover
-
-    topology = await discover(endpoint)
-    executors = NativeSupport(topology, wire)
-    conn = Connector(
-        url, topology, executors, endpoint.socket_timeout_s, endpoint.max_connections, remember_ms
-    )
-    try:
-        await executors.check_required()
-        if check_eviction:
-            await warn_if_eviction_enabled(topology)
-    except BaseException:
-        await conn.close()
-        raise
-    return conn
-
-
-class Connector:
-    """A connection pool for a queue server, created by :func:`connect`. ``conn.queue("mail")`` returns a queue.
+class Transport:
+    """A pool of connections to a queue server.
 
     Args:
         url: the server URL, including any credentials.
@@ -201,7 +65,7 @@ class Connector:
         executors: chooses between scripts and native commands.
         timeout_s: a request fails if no data arrives for this many seconds.
         limit: the maximum number of connections in use; see `Pool`.
-        remember_ms: as for :func:`connect`.
+        remember_ms: as for :func:`emq.connect`.
     """
 
     def __init__(
@@ -225,54 +89,16 @@ class Connector:
         self._closed = False
 
     def __repr__(self) -> str:
-        return f"<Connector to {self.address}{', closed' if self._closed else ''}>"
+        return f"<{type(self).__name__} to {self.address}{', closed' if self._closed else ''}>"
 
     @property
     def address(self) -> str:
         """The URL without the user name, password and options, so that it is safe to display."""
         return parse_url(self.url).display_url
 
-    def queue(self, name: str, *, chunk: int | None = None, remember_ms: Milliseconds | None = None) -> Queue:
-        """Return the queue called ``name``.
-
-        This does not contact the server; a queue is created when its first job is enqueued.
-
-        Args:
-            name: 1 to 128 characters from ``A-Za-z0-9._-``. The name ``emq`` is reserved.
-            chunk, remember_ms: as for :class:`emq.Queue`.
-
-        Raises:
-            MalformedQueue: the name is invalid.
-        """
-        # This import is deferred, because the queue's modules import this one.
-        from ..queue.jobs import Queue
-
-        return Queue(self, name, chunk=chunk, remember_ms=remember_ms)
-
-    async def queues(self) -> AsyncIterator[str]:
-        """Yield the name of each queue on the server or cluster, in no particular order.
-
-        A queue exists while it has jobs or counters. This scans all keys, 1,000 at a time, so it does not block other
-        clients. You can leave the ``async for`` loop early.
-
-        Raises:
-            ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
-        """
-        self._check_usable()
-        if self._topology.clustered:
-            # Other commands find out from a redirection that the list of primaries is out of date. A node never
-            # redirects SCAN, so refresh the list first, or the scan could miss a primary.
-            await self._topology.refresh()
-        seen_names: set[str] = set()
-        async for keys in scan(self._topology, QUEUE_KEYS_PATTERN):
-            for name in {queue_name_from_key(key) for key in keys} - seen_names:
-                if name is not None:
-                    seen_names.add(name)
-                    yield name
-
     @property
     def wire(self) -> Wire:
-        """The ``wire`` argument of :func:`connect`: 4, 6 or "auto"."""
+        """The ``wire`` argument of :func:`emq.connect`: 4, 6 or "auto"."""
         return self._executors.wire
 
     @property
@@ -510,7 +336,7 @@ class Connector:
         finally:
             await self._topology.close()
 
-    async def __aenter__(self) -> Connector:
+    async def __aenter__(self) -> Self:
         return self
 
     async def __aexit__(

@@ -17,13 +17,13 @@ import threading
 from collections.abc import Awaitable, Callable, Sequence
 from typing import TypeAlias
 
-from .connection.resp import Reply, Word
-from .errors import EmqError, NoNode, ServerRefused, reason_of
-from .ids import NODES, process_minter, unix_ms
-from .keys import NODE_KEYS
-from .results import Refused
-from .scripts import Script, script
-from .support.background import cancel_and_wait, start_task
+from ..errors import EmqError, NoNode, ServerRefused, reason_of
+from ..ids import NODES, process_minter, unix_ms
+from ..keys import NODE_KEYS
+from ..results import Refused
+from ..scripts import Script, script
+from ..support.background import cancel_and_wait, start_task
+from .resp import Reply, Word
 
 TTL_MS = 600_000
 """How long a lease lasts without renewal, and so how long a killed process's node id stays taken."""

@@ -18,12 +18,12 @@ from collections.abc import Awaitable, Callable, Coroutine
 from contextvars import Context, copy_context
 from typing import Any, Generic, TypeVar
 
+from ..connection import greenlets
 from ..errors import Closed, EmqError, Uncertain
+from ..queue.connector import Connector
 from ..support.background import call_on, cancel_and_wait
 from ..support.clock import unfrozen
 from ..support.forks import after_fork, notice_fork
-from . import greenlets
-from .connector import Connector
 from .direct import INTERRUPTED_MESSAGE, DirectConnector
 
 T = TypeVar("T")

@@ -1,7 +1,7 @@
 """Blocking access to queues, for Django, Flask and scripts. It works with threads, forks and gevent.
 
 Each method runs the `emq.Queue` method of the same name on an event loop in a background thread. Enqueueing one job
-usually bypasses that thread; see `emq.connection.direct`.
+usually bypasses that thread; see `emq.sync.direct`.
 """
 
 from __future__ import annotations
@@ -14,18 +14,20 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, S
 from types import TracebackType
 from typing import Any, Concatenate, Final, Generic, ParamSpec, TypeVar
 
-from .backoff import until_reached
-from .connection.connector import REMEMBER_MS, Connector, connect, log
-from .connection.loop_thread import CLOSED_MESSAGE, LoopThread
-from .connection.urls import parse_url
-from .durations import Duration, Milliseconds, as_seconds
-from .errors import Closed
-from .queue import admin, dead_letters, flows, jobs, lanes, repeats
-from .queue.jobs import Enqueues, send_until_landed
-from .queue.views import State
-from .results import Verdict
-from .support.background import run_now
-from .support.forks import after_fork, notice_fork
+from ..backoff import until_reached
+from ..client import connect
+from ..connection.transport import REMEMBER_MS, log
+from ..connection.urls import parse_url
+from ..durations import Duration, Milliseconds, as_seconds
+from ..errors import Closed
+from ..queue import admin, dead_letters, flows, jobs, lanes, repeats
+from ..queue.connector import Connector
+from ..queue.jobs import Enqueues, send_until_landed
+from ..queue.views import State
+from ..results import Verdict
+from ..support.background import run_now
+from ..support.forks import after_fork, notice_fork
+from .loop_thread import CLOSED_MESSAGE, LoopThread
 
 P = ParamSpec("P")
 T = TypeVar("T")

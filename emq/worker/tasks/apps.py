@@ -1,4 +1,4 @@
-"""`emq.tasks`: builds the handler and the workload of apps and single tasks."""
+"""`emq.tasks`: builds the workload of an app's tasks."""
 
 from __future__ import annotations
 
@@ -6,6 +6,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from types import ModuleType
 from typing import Any, TypeVar
 
+from ...app.app_task import AppTask
+from ...app.application import App, check_app
 from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
 from ...outbox.store import Store
@@ -13,11 +15,7 @@ from ...queue.declarations import Declarations
 from ...queue.jobs import Queue
 from ...queue.priorities import APP_RANKS
 from ...results import WAIT_FOR_WORKER
-from ...worker.handlers import EachHandler
-from ...worker.workload import Workload
-from ..app_task import AppTask
-from ..application import App, check_app
-from ..definition import BaseTask
+from ..workload import Workload
 from .handler import TaskHandler
 from .processes import ProcessPool, ProcessRunner, system_refusal
 from .runner import Runner
@@ -26,12 +24,12 @@ T = TypeVar("T")
 
 
 def tasks(
-    *known: App | BaseTask[..., ..., Any] | ModuleType, wait_for_worker: Duration = WAIT_FOR_WORKER
-) -> EachHandler:
-    """Return a worker handler that runs these tasks. Passing an app or a module includes all of its tasks.
+    *known: App | AppTask[..., ..., Any] | ModuleType, wait_for_worker: Duration = WAIT_FOR_WORKER
+) -> Workload:
+    """Return these tasks in the form that `emq.Worker` runs. Passing an app or a module includes all of its tasks.
 
-    An app's tasks bring their schedules, limits and priorities, and the app's outbox, lifespan and middleware.
-    To wrap them, use middleware. A function that wraps this handler hides the app from the worker, which warns of it.
+    The tasks bring their schedules, limits and priorities, and their app's outbox, lifespan and middleware. The result
+    is not a function; to run code around each job, use middleware.
 
     A job that names an unknown task, or whose arguments do not match, waits without using up an attempt, because
     another worker may be able to run it. The problem is logged once, and is recorded as the job's last error.
@@ -46,38 +44,37 @@ def tasks(
             ``process=True``.
     """
     wait_ms = to_ms(wait_for_worker, "wait_for_worker")
-    by_name: dict[str, BaseTask[..., ..., Any]] = {}
+    by_name: dict[str, AppTask[..., ..., Any]] = {}
     for known_task in _iter_tasks(known):
         if by_name.setdefault(known_task.name, known_task) is not known_task:
             raise MalformedArgument(
-                f"two tasks are named {known_task.name!r}; rename one with @emq.task(name=...)"
+                f"two tasks are named {known_task.name!r}; rename one with @app.task(name=...)"
             )
-    app_tasks = [task for task in by_name.values() if isinstance(task, AppTask)]
-    workload = _describe(app_tasks) if app_tasks else Workload()
+    workload = _describe([*by_name.values()])
     pool, runners = ProcessPool(), list[Runner]()
     for task in by_name.values():
-        if isinstance(task, AppTask) and (refusal := system_refusal(task)):
+        if refusal := system_refusal(task):
             # This is not an error yet, because the worker may serve only the app's other queues.
             workload.unsupported[task.name] = (task.queue_name, refusal)
             continue
-        middleware = task.app.middleware if isinstance(task, AppTask) else ()
+        middleware = task.app.middleware
         runners.append(
             ProcessRunner(task, middleware, pool) if task.process else Runner(task, middleware, workload)
         )
     workload.on_stop = pool.close
-    return TaskHandler(runners, workload, wait_ms).as_function()
+    return TaskHandler(runners, workload, wait_ms).attach()
 
 
-def _iter_tasks(items: Iterable[object]) -> Iterator[BaseTask[..., ..., Any]]:
+def _iter_tasks(items: Iterable[object]) -> Iterator[AppTask[..., ..., Any]]:
     for item in items:
-        if isinstance(item, BaseTask):
+        if isinstance(item, AppTask):
             yield item
         elif isinstance(item, App):
             yield from item.tasks.values()
         elif not isinstance(item, ModuleType):
-            raise MalformedArgument(f"{item!r:.80} is not a task; decorate it with @emq.task")
+            raise MalformedArgument(f"{item!r:.80} is not a task; decorate it with @app.task")
         # Check type(value), because isinstance() would evaluate lazy proxies, such as Django's settings.
-        elif module_tasks := [value for value in vars(item).values() if issubclass(type(value), BaseTask)]:
+        elif module_tasks := [value for value in vars(item).values() if issubclass(type(value), AppTask)]:
             yield from module_tasks
         else:
             raise MalformedArgument(f"module {item.__name__} has no tasks")
@@ -107,13 +104,13 @@ def _describe(tasks: Sequence[AppTask[..., ..., Any]]) -> Workload:
     outbox()  # report a mistake before the worker starts
     lifespan = _shared("lifespan", {app.lifespan for app in apps})
     return Workload(
-        apps,
-        queues,
-        outbox,
-        declarations,
-        APP_RANKS,
-        lifespan,
-        finishing,
+        apps=apps,
+        queues=queues,
+        outbox=outbox,
+        declarations=declarations,
+        ranks=APP_RANKS if tasks else "",
+        lifespan=lifespan,
+        finishing=finishing,
         other_queues=lambda: {name for app in apps for name in (*app._queues, *app._chosen_queues)},
     )
 

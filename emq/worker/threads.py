@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, TypeAlias
 
-from ...support.background import call_on
+from ..support.background import call_on
 
 _Work: TypeAlias = tuple[asyncio.Future[Any], Callable[[], object], Callable[[], object]]
 """A unit of work: the future that receives the result, the function to call, and the callback to run when it ends."""

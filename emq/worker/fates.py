@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from enum import Enum
 
-from ...results import Dead, Later, Unrunnable
-from ..job import HeldJob
+from ..app.job import HeldJob
+from ..results import Dead, Later, Unrunnable
 
 
 class Fate(Enum):

@@ -9,13 +9,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from itertools import repeat
 
+from ...app.job import HeldJob, JobRecords
+from ...app.lease import Lease
 from ...results import Again, Claim
-from ..job import HeldJob, JobRecords
-from ..leasing.lease import Lease
 from ..leasing.lease_keeper import LeaseKeeper
 from ..policy import Admitted
 from ..settling.endings import Postponed, Release
-from .slots import Slot
+from ..slots import Slot
 
 
 @dataclass(eq=False, slots=True)

@@ -1,7 +1,7 @@
 """Runs tasks in child processes that can be killed.
 
 `ProcessPoolExecutor` is unsuitable: it cannot stop a running call, and one crash fails all of its calls. Here each
-child runs one job at a time and is reused afterwards. The child's code is in `emq.app.running.child`.
+child runs one job at a time and is reused afterwards. The child's code is in `emq.worker.tasks.child`.
 """
 
 from __future__ import annotations
@@ -20,12 +20,12 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, TypeAlias
 
+from ...app.definition import TaskDefinition
+from ...app.job import HeldJob
 from ...errors import MalformedArgument, ProcessDied
 from ...results import DONE, Again, Later, take_doubtful_ms
 from ...support.subprocesses import describe_exit, python_command
-from ...worker.job import HeldJob
-from ...worker.policy import JobPolicy
-from ..definition import BaseTask
+from ..options import JobPolicy
 from .child_protocol import LENGTH_PREFIX, Location, decode_reply, frame_message
 from .runner import Runner
 
@@ -41,13 +41,15 @@ _Source: TypeAlias = tuple[Location, dict[str, Any]]
 """Where a child finds a task, and the values of `CHILD_OPTIONS`."""
 
 # Set sys.path before the import, so that the child loads the same emq as the worker.
-_BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.app.running.child import main; main()"
+_BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.worker.tasks.child import main; main()"
 
 
 class ProcessRunner(Runner):
     """Runs a task with ``process=True``. Its middleware stays in the worker."""
 
-    def __init__(self, task: BaseTask[..., ..., Any], middleware: Sequence[Any], pool: ProcessPool) -> None:
+    def __init__(
+        self, task: TaskDefinition[..., ..., Any], middleware: Sequence[Any], pool: ProcessPool
+    ) -> None:
         super().__init__(task, middleware)
         self._pool = pool
         options = {name: getattr(task.options, name) for name in CHILD_OPTIONS}
@@ -63,14 +65,14 @@ class ProcessRunner(Runner):
         return DONE  # a middleware has suppressed the exception
 
 
-def system_refusal(task: BaseTask[..., ..., Any]) -> str | None:
+def system_refusal(task: TaskDefinition[..., ..., Any]) -> str | None:
     """Return why this operating system cannot run ``task``, or ``None`` if it can."""
     if task.process and not _IS_UNIX:
         return f"task {task.name} has process=True, which needs Linux, macOS or another Unix"
     return None
 
 
-def _locate(task: BaseTask[..., ..., Any]) -> Location:
+def _locate(task: TaskDefinition[..., ..., Any]) -> Location:
     """Return where a child can import ``task``.
 
     Raises:
@@ -79,13 +81,15 @@ def _locate(task: BaseTask[..., ..., Any]) -> Location:
     if refusal := system_refusal(task):
         raise MalformedArgument(refusal)
     if task.arguments.job_parameters:
-        raise MalformedArgument(f"task {task.name} has process=True, so it cannot take an emq.HeldJob")
+        raise MalformedArgument(
+            f"task {task.name} has process=True, so it cannot take the job as an argument"
+        )
     function = task.function
     module, attribute = sys.modules.get(function.__module__), getattr(function, "__qualname__", "")
     module_attribute = getattr(module, attribute, None)
     if (
         module is not None
-        and (module_attribute.function if isinstance(module_attribute, BaseTask) else module_attribute)
+        and (module_attribute.function if isinstance(module_attribute, TaskDefinition) else module_attribute)
         is function
     ):
         if module.__spec__ is not None:

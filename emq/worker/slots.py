@@ -19,13 +19,13 @@ from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import Executor
 from contextvars import ContextVar
 from functools import partial
-from typing import Any
+from typing import Any, cast
 
-from ..job import HeldJob
-from ..policy import JobPolicy
+from ..app.running_job import current_slot
+from ..results import Claim
 from .threads import JobThreads
 
-_current_slot: ContextVar[Slot | None] = ContextVar("emq_slot", default=None)
+_current_slot = cast("ContextVar[Slot | None]", current_slot)
 _slot_by_task: dict[asyncio.Task[Any], Slot] = {}
 _slot_by_thread_id: dict[int, Slot] = {}
 
@@ -34,15 +34,16 @@ class Slot:
     """One unit of a worker's concurrency. It is occupied until its task and all of its threads have finished.
 
     Attributes:
+        claim: the first job of the slot's latest call, as the server sent it.
         threads: the number of blocking calls that its handler has passed to threads, and that have not ended.
         resumed_at: the latest time at which the slot's task is known to have yielded to the event loop, in seconds of
             ``time.monotonic()``.
     """
 
-    __slots__ = ("after_threads", "on_policy", "on_start", "open", "pool", "resumed_at", "task", "threads")
+    __slots__ = ("after_threads", "claim", "on_start", "open", "pool", "resumed_at", "task", "threads")
 
     task: asyncio.Task[None]
-    on_policy: Callable[[Slot, HeldJob, JobPolicy], Awaitable[HeldJob]]
+    claim: Claim
     on_start: Callable[[Slot, Awaitable[bool]], Awaitable[object]]
 
     def __init__(self, pool: SlotPool) -> None:
@@ -51,6 +52,11 @@ class Slot:
         self.threads: int = 0
         self.after_threads: tuple[Callable[[], None], ...] = ()
         self.resumed_at: float = 0.0
+
+    @property
+    def queue(self) -> str | None:
+        """The name of the worker's queue, or ``None`` once the slot is closed."""
+        return self.pool.queue if self.open else None
 
     @property
     def is_running(self) -> bool:
@@ -89,26 +95,10 @@ def has_busy_threads() -> bool:
     return bool(_slot_by_thread_id)
 
 
-def current_queue() -> str | None:
-    """Return the name of the queue whose job the caller is running, if any."""
+def current_claim() -> Claim | None:
+    """Return the running job as the server sent it, before any middleware saw it."""
     slot = _current_slot.get()
-    return slot.pool.queue if slot is not None and slot.open else None
-
-
-async def apply_policy(job: HeldJob, policy: JobPolicy) -> HeldJob:
-    """Apply a policy to the running job, and return the job with its updated attempt limit.
-
-    A policy holds the options of one job, such as its attempt limit and timeout. The worker normally applies it when
-    it claims the job, and this function then returns the job unchanged. However, the worker cannot always find the
-    policy that early. A wrapper around a handler hides the handler's ``job_policy`` method, and a payload may be
-    readable only after a middleware has decoded it.
-
-    Raises:
-        Dead: the policy does not allow this attempt.
-        Later: the job has a single attempt, and could not be marked as started.
-    """
-    slot = _current_slot.get()
-    return job if slot is None else await slot.on_policy(slot, job, policy)
+    return None if slot is None else slot.claim
 
 
 def start_with(first_checkpoint: Awaitable[bool]) -> Awaitable[object]:

@@ -1,29 +1,23 @@
-"""The job that a handler receives, and the storage for that job's progress, log and checkpoints."""
+"""The job that a handler receives, and what it needs from the worker."""
 
 from __future__ import annotations
 
 import contextlib
 import json
-from collections.abc import AsyncIterator, Collection, Iterable, Sequence
-from functools import partial
-from typing import Any, NamedTuple, Protocol, TypeVar
+from collections.abc import Collection, Coroutine, Iterable
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar
 
-from ..connection.resp import Call, Reply
-from ..errors import EmqError, Gone, LeaseLost, NotActive, Stale
-from ..keys import Keyspace
-from ..limits import note
 from ..queue.dead_letter_log import task_name
 from ..queue.jobs import Queue
-from ..queue.leases import checkpoint_call, require_checkpoint
 from ..results import Children, brief
-from ..scripts import script
-from ..support.batcher import Batcher
-from ..support.clock import now
 from ..support.trace_context import without_envelope
-from .leasing.lease import Lease
-from .running.notes import NoteWriter
+from .lease import Lease
+
+if TYPE_CHECKING:
+    from .. import sync
 
 R = TypeVar("R", covariant=True)
+T = TypeVar("T")
 
 
 class ChildTask(Protocol[R]):
@@ -35,85 +29,44 @@ class ChildTask(Protocol[R]):
     def decode_result(self, stored: bytes) -> R: ...
 
 
-class JobRecords:
-    """Stores progress, logs and checkpoints on the server for one worker's jobs.
+class JobRecords(Protocol):
+    """Stores the progress, logs and checkpoints of jobs. A worker keeps them on the server, and a test in memory.
 
     The methods that write raise ``LeaseLost`` if the worker no longer holds the job.
-
-    Args:
-        queue: the worker's queue.
-        lease_ms: the duration of the worker's leases, in milliseconds.
     """
 
     state: Any = None
     """The value that the worker's lifespan yielded."""
 
-    is_local: bool = False
-    """Whether the records belong to a job from `emq.testing.held_job`, which has no worker."""
-
-    def __init__(self, queue: Queue, lease_ms: int) -> None:
-        self._queue = queue
-        self._lease_ms = lease_ms
-        self._keys = Keyspace(queue.name)
-        self._notes = NoteWriter()
-        self._checkpoints = Batcher[Call, Reply](partial(queue.conn.flush, script("checkpoint")))
-
     @property
     def queue(self) -> str:
         """The queue's name."""
-        return self._queue.name
 
     @property
     def source(self) -> Queue:
         """The queue itself."""
-        return self._queue
+
+    @property
+    def blocking_source(self) -> sync.Queue:
+        """The queue, with methods that block."""
+
+    def run_blocking(self, coroutine: Coroutine[Any, Any, T]) -> T:
+        """Run a coroutine that uses these records, and block the calling thread until it has finished."""
 
     async def progress(self, lease: Lease, value: str) -> None:
         """Store the job's progress."""
-        lease.progress_at = now()
-        async with self._require_lease(lease):
-            await self._notes.write(lease, partial(self._queue.admin.update_progress, lease.id, note(value)))
 
     async def log(self, lease: Lease, line: str) -> None:
         """Append a line to the job's log."""
-        async with self._require_lease(lease):
-            await self._notes.write(lease, partial(self._queue.admin.add_log, lease.id, note(line)))
 
     async def checkpoint(self, lease: Lease, data: str | bytes) -> None:
         """Store a checkpoint, extend the lease, and mark the job as started."""
-        sent_at, lease_s = now(), self._lease_ms / 1000
-        lease.progress_at = sent_at
-        async with self._require_lease(lease):
-            call = checkpoint_call(self._keys, lease.id, lease.token, data, self._lease_ms, marks=True)
-            require_checkpoint(lease.id, await self._checkpoints.submit(call))
-        lease.renew(sent_at + lease_s, sent_at + lease_s / 3)
 
     async def restore(self, lease: Lease) -> bytes | None:
         """Return the last checkpoint."""
-        return await self._queue.restore(lease.id)
 
     async def children(self, lease: Lease) -> Children:
         """Return the results of the job's children."""
-        return await self._queue.flows.children(lease.id)
-
-    @contextlib.asynccontextmanager
-    async def _require_lease(self, lease: Lease) -> AsyncIterator[None]:
-        lease.check()
-        try:
-            yield
-        except (Gone, Stale, NotActive) as error:
-            await mark_cancelled(self._queue, [lease])
-            lease.lose()
-            reason = f"{lease.id} was cancelled" if lease.cancelled else str(error)
-            raise LeaseLost(f"{reason}; stop, and write nothing for it") from error
-
-
-async def mark_cancelled(queue: Queue, leases: Sequence[Lease]) -> None:
-    """Set ``cancelled`` on each lease whose job was cancelled. Do nothing if the server is unavailable."""
-    with contextlib.suppress(EmqError, OSError):
-        states = await queue.admin.states([lease.id for lease in leases])
-        for lease, state in zip(leases, states, strict=True):
-            lease.cancelled = state == "cancelled"
 
 
 class HeldJob(NamedTuple):

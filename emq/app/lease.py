@@ -8,10 +8,10 @@ import threading
 from collections.abc import Callable
 from functools import partial
 
-from ...errors import LeaseLost
-from ...support.background import call_on, wait_at_most
-from ...support.clock import now
-from ...support.forks import after_fork
+from ..errors import LeaseLost
+from ..support.background import call_on, wait_at_most
+from ..support.clock import now
+from ..support.forks import after_fork
 
 OnLost = Callable[["Lease"], None]
 

@@ -1,4 +1,4 @@
-"""Calls a task's function for a job. Workers, child processes, Django and `emq.Task.run` all use `Runner.call`."""
+"""Calls a task's function for a job. Workers, child processes and Django all use `Runner.call`."""
 
 from __future__ import annotations
 
@@ -10,21 +10,21 @@ from contextvars import copy_context
 from functools import partial
 from typing import TYPE_CHECKING, Any, cast
 
+from ...app.job import HeldJob
+from ...app.sync_job import SyncJob
 from ...backoff import _doubtful_ms, _with_unit_check
 from ...durations import warn_of_unit
 from ...results import DONE, Again, Later, take_doubtful_ms
 from ...support.background import is_async
-from ...worker.handlers import with_middleware
-from ...worker.integrations.django_connections import call_with_fresh_connections, with_fresh_connections
-from ...worker.integrations.django_state import reveal_state, with_own_state
-from ...worker.integrations.flask_contexts import is_inherited, own_context
-from ...worker.job import HeldJob
-from ...worker.policy import JobPolicy
-from ..sync_calls import call_checked, worker_loop
+from ..handlers import with_middleware
+from ..integrations.django_connections import call_with_fresh_connections, with_fresh_connections
+from ..integrations.django_state import reveal_state, with_own_state
+from ..integrations.flask_contexts import is_inherited, own_context
+from ..options import JobPolicy
 
 if TYPE_CHECKING:
-    from ...worker.workload import Workload
-    from ..definition import BaseTask
+    from ...app.definition import TaskDefinition
+    from ..workload import Workload
 
 
 class Runner:
@@ -39,7 +39,10 @@ class Runner:
     """
 
     def __init__(
-        self, task: BaseTask[..., ..., Any], middleware: Sequence[Any] = (), workload: Workload | None = None
+        self,
+        task: TaskDefinition[..., ..., Any],
+        middleware: Sequence[Any] = (),
+        workload: Workload | None = None,
     ) -> None:
         self.task = task
         self._workload = workload
@@ -79,14 +82,11 @@ class Runner:
 
     def invoke(self, job: HeldJob, values: Any) -> Any:
         """Pass the arguments to the task's function."""
-        if self.task.is_async:
-            return self.task.arguments.call(job, values)
-        return call_checked(partial(self.task.arguments.call, job, values), self.task.name)
+        return self.task.arguments.call(job, values)
 
     async def in_thread(self, function: Callable[[], object]) -> object:
         """Return the result of a blocking function."""
         loop, context = asyncio.get_running_loop(), copy_context()
-        context.run(worker_loop.set, loop)
         if in_test_thread := self._workload and self._workload.in_test_thread:
             value = await in_test_thread(partial(context.run, _call_here, function))
         else:
@@ -113,7 +113,7 @@ class Runner:
         with contextlib.ExitStack() as stack:
             stack.enter_context(own_context())
             for make_context in self._contexts:
-                stack.enter_context(make_context(job))
+                stack.enter_context(make_context(SyncJob._make(job)))
             return cast("contextlib.ExitStack[bool]", stack.pop_all())
 
 

@@ -8,9 +8,9 @@ from collections import deque
 from collections.abc import Awaitable, Callable
 from typing import TypeAlias
 
+from ...app.lease import Lease
 from ...errors import EmqError, Gone, reason_of
 from ...support.background import start_task
-from ..leasing.lease import Lease
 
 Write: TypeAlias = Callable[[], Awaitable[object]]
 

@@ -21,21 +21,21 @@ from typing import TYPE_CHECKING
 
 import hiredis
 
+from ..connection.delivery import has_error
+from ..connection.frames import Frames
+from ..connection.resp import INCOMPLETE, Reply, reader
+from ..connection.urls import Kind, parse_url
 from ..errors import Closed, Uncertain
 from ..keys import slot
+from ..queue.connector import Connector
 from ..scripts import Script
 from ..support.interrupts import reraise_if_interrupt
-from .connector import Connector
-from .delivery import has_error
-from .frames import Frames
-from .resp import INCOMPLETE, Reply, reader
-from .urls import Kind, parse_url
 
 if TYPE_CHECKING:
+    from ..connection.server import Server
+    from ..connection.stream import Stream
     from ..queue.jobs import Queue
     from .loop_thread import LoopThread
-    from .server import Server
-    from .stream import Stream
 
 MAX_FRAME_BYTES = 1 << 16
 """The size of the largest command that is sent on a line. A larger one is sent through the event loop, whose timeout
