@@ -162,7 +162,6 @@ ADVICE = {
     "emq.metrics.scrape_failed": _ERROR,
     "emq.native.unavailable": "Jobs run as usual. To use the module again, run `emq native load`.",
     "emq.node.lease_failed": f"{_ERROR} Or give each process its own `EMQ_NODE`.",
-    "emq.node.renewal_failed": f"{_ERROR} The renewal is retried.",
     "emq.outbox.backlog": "Normal after an outage or a large commit. If it keeps growing, add worker processes.",
     "emq.outbox.failed": (
         "Restore the database or the queue server, as the error says. Committed jobs stay in the table."
@@ -187,9 +186,7 @@ ADVICE = {
     "emq.server.eviction_enabled": "Change the policy, and move any cache to another server.",
     "emq.server.unavailable": "Restore the queue server. It is logged once per outage or refused step.",
     "emq.server.unsupported": "Upgrade or reconfigure the server as the message says.",
-    "emq.tasks.app_hidden": "Run `emq work MODULE:app`. Until then, jobs in its outbox stay unsent.",
     "emq.tasks.argument_changed": "Change the annotation, the argument or its class, as the message says.",
-    "emq.tasks.call_dropped": "In a `def` task, annotate the job as `emq.SyncJob`.",
     "emq.tasks.calls_refused": "Read each handle's `refused`, correct the cause, and enqueue those calls again.",
     "emq.tasks.connection_discarded": "Nothing, unless it repeats. Then check the database.",
     "emq.tasks.name_repeated": "Give each task or schedule its own `name`, or use `functools.wraps` in a decorator.",
@@ -199,7 +196,6 @@ ADVICE = {
         "Run the queue's app, or [delete the hooks](../emq/operating.md#pending-hooks-that-never-leave) if it has none."
     ),
     "emq.tasks.delay_in_ms": "Pass a `timedelta`.",
-    "emq.tasks.enqueue_dropped": "Correct the call, and enqueue the missing job.",
     "emq.tasks.error": (
         "Normal briefly in a rolling deploy. Otherwise import the task in the worker's module, or correct its"
         " signature."
@@ -239,7 +235,6 @@ ADVICE = {
     "emq.worker.loop_blocked": "Make the task a plain `def`, or move the blocking call to a thread.",
     "emq.worker.option_failed": "Make the option's function return a positive integer for every job.",
     "emq.worker.permissions_missing": "Extend the account's ACL as the message says, and restart the worker.",
-    "emq.worker.policy_failed": "Make `job_policy` return a `JobPolicy` or `None` for every job.",
     "emq.worker.pool_full": "Lower `--concurrency`, or enlarge the database pool to one connection for each job.",
     "emq.worker.progress_dropped": _ERROR,
     "emq.worker.settle_refused": f"{_REFUSED} The job may run again.",

@@ -17,9 +17,6 @@ WORDINGS = {
     "emq.jobs.started": ["started JOB… in queue …", "started … jobs from … on in queue …"],
     "emq.outbox.backlog": ["the outbox has a backlog; unsent rows: …, the oldest for … s"],
     "emq.server.recovered": ["…: the server is available again", "…: … works again"],
-    "emq.tasks.call_dropped": [
-        "task … called …() without running it, so the call had no effect; in a plain def task, …"
-    ],
     "emq.tasks.error": [
         "task error: …. Such jobs are kept, because another worker may be able to run them",
         "task error: …. Such jobs fail their attempts",
