@@ -1,1 +1,1 @@
-"""Tests of `emq.task`."""
+"""Tests of `emq.App` and its tasks."""

@@ -11,7 +11,7 @@ def echo(annotation, release=emq, **options):
     def function(value): ...
 
     function.__annotations__ = {"value": annotation}
-    return release.task(**options)(function)
+    return release.App().task(**options)(function)
 
 
 def decode(task, payload):

@@ -11,6 +11,9 @@ from datetime import date
 from pathlib import Path
 
 import emq
+from emq.app.definition import TaskDefinition
+
+app = emq.App()
 
 
 class Custom(Exception):
@@ -18,12 +21,12 @@ class Custom(Exception):
         super().__init__(f"{code} {detail}")
 
 
-@emq.task(process=True)
+@app.task(process=True)
 def whoami(day: date, padding: str = "") -> tuple[int, date, str]:
     return os.getpid(), day, padding
 
 
-@emq.task(process=True, attempts=1)
+@app.task(process=True, attempts=1)
 async def misbehave(how: str) -> int:
     match how:
         case "exit":
@@ -45,7 +48,7 @@ async def misbehave(how: str) -> int:
     return "no int"
 
 
-@emq.task(process=True)
+@app.task(process=True)
 def hang(report: Path) -> None:
     """Start a subprocess, report both process ids, and block in C while holding the GIL."""
     sleeper = subprocess.Popen(["sleep", "600"])
@@ -54,7 +57,7 @@ def hang(report: Path) -> None:
     ctypes.PyDLL(None).sleep(600)
 
 
-@emq.task(process=True, timeout=0.05, attempts=1)
+@app.task(process=True, timeout=0.05, attempts=1)
 def overrun() -> None:
     ctypes.PyDLL(None).sleep(600)
 
@@ -69,12 +72,14 @@ def give_up(how: str) -> None:
         raise outcome from None if how == "suppressed" else error
 
 
-@emq.task(process=True, attempts=1)
+@app.task(process=True, attempts=1)
 def give_up_in_child(how: str) -> None:
     give_up(how)
 
 
 def own_options() -> tuple[bool, int | None]:
     """Return two options of the task that the child has made of this function."""
-    (task,) = [each for each in gc.get_objects() if type(each) is emq.Task and each.function is own_options]
+    (task,) = [
+        each for each in gc.get_objects() if type(each) is TaskDefinition and each.function is own_options
+    ]
     return task.options.strict, task.options.limit

@@ -59,11 +59,11 @@ def test_the_options_of_tasks_and_of_using_apply(emq_worker) -> None:
     assert emq_worker(app, skip_delays=True).completed == 1
 
 
-def test_a_batch_is_the_same_on_the_wire_as_that_of_a_plain_task(emq_worker) -> None:
-    jobs = [send.job("ada@example.org"), emq.task(send.function).job("ada@example.org")]
+def test_a_task_builds_jobs_for_a_low_level_batch(emq_worker) -> None:
+    jobs = [send.job("ada@example.org") for _ in range(2)]
 
     assert send.queue.send_until_landed(jobs) == [emq.ENQUEUED] * 2
-    assert jobs[0][1] == jobs[1][1]
+    assert {payload for _, payload in jobs} == {'{"task":"send","arguments":{"to":"ada@example.org"}}'}
     assert emq_worker("mail", emq.tasks(app)).completed == 2
 
 
@@ -159,7 +159,16 @@ def test_an_attribute_can_be_patched_and_changed_in_a_copy(name):
 
 
 async def test_a_stop_iteration_fails_a_task_in_any_thread_pool():
-    task = emq.task(name="exhausted")(lambda: next(iter([])))
+    task = emq.App().task(name="exhausted")(lambda: next(iter([])))
 
     with pytest.raises(RuntimeError, match="StopIteration"):
-        await asyncio.wait_for(task.run(held_job(), {}), 20)
+        await asyncio.wait_for(emq.tasks(task).run(held_job(task.payload())), 20)
+
+
+@pytest.mark.parametrize(
+    ("name", "advice"), [("task", r"@app\.task"), ("Task", r"emq\.AppTask"), ("from_thread", r"emq\.SyncJob")]
+)
+def test_a_removed_name_raises_an_error_that_names_its_replacement(name, advice):
+    with pytest.raises(AttributeError, match=advice):
+        getattr(emq, name)
+    assert name not in emq.__all__

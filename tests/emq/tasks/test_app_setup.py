@@ -77,7 +77,7 @@ def test_the_fixture_applies_the_lifespan_once_and_the_middleware_in_order(emq_w
         threads.append(threading.current_thread())
         yield
 
-    def work(job: emq.HeldJob) -> None:
+    def work(job: emq.SyncJob) -> None:
         events.append((job.state, threads.pop() is threading.current_thread()))
         raise ValueError
 
@@ -156,10 +156,10 @@ def test_raise_errors_raises_the_tasks_exception_without_retrying(emq_worker):
 
 @pytest.mark.slow
 async def test_raise_errors_reports_a_job_that_dies_without_an_exception(jobs):
-    await jobs.enqueue(*emq.task(name="unknown")(lambda: None).job())
+    await jobs.enqueue(*emq.App().task(name="unknown")(lambda: None).job())
 
     with pytest.raises(emq.Died, match="unknown task"):
-        await run_until_empty(jobs, emq.tasks(emq.task(lambda: None)), raise_errors=True)
+        await run_until_empty(jobs, emq.tasks(emq.App().task(lambda: None)), raise_errors=True)
 
 
 @pytest.mark.slow

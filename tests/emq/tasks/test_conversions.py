@@ -70,19 +70,19 @@ class Login(BaseModel):
     password: SecretStr
 
 
-def echo(annotation: Any, **options: Any) -> emq.Task[..., ..., Any]:
+def echo(annotation: Any, **options: Any) -> emq.AppTask[..., ..., Any]:
     async def function(value):
         received.append(value)
 
     function.__annotations__ = {"value": annotation}
-    return emq.task(**options)(function)
+    return emq.App().task(**options)(function)
 
 
 received: list[object] = []
 
 
-async def received_argument(task: emq.Task[..., ..., Any], value: object) -> Any:
-    await emq.tasks(task)(held_job(task.job(value)[1]))
+async def received_argument(task: emq.AppTask[..., ..., Any], value: object) -> Any:
+    await emq.tasks(task).run(held_job(task.job(value)[1]))
     return received.pop()
 
 
@@ -179,7 +179,7 @@ def test_an_argument_that_would_be_corrupted_is_refused(annotation: Any, sent: o
 def test_each_task_warns_once_without_showing_values_and_still_refuses_corruption(caplog) -> None:
     async def function(first: Any, second: Any) -> None: ...
 
-    for task in (emq.task(name="one")(function), emq.task(name="two")(function)):
+    for task in (emq.App().task(name="one")(function), emq.App().task(name="two")(function)):
         task.job(("hunter2",), {"hunter2"})
         with pytest.raises(MalformedArgument, match="base64"):
             task.job(1, b"hello")
@@ -199,11 +199,11 @@ async def test_argument_that_cannot_be_compared_is_still_sent() -> None:
 
 
 async def test_a_result_is_never_converted() -> None:
-    @emq.task
+    @emq.App().task
     async def function() -> list[int]:
         return (1, 2)
 
-    outcome = await emq.tasks(function)(held_job(function.payload()))
+    outcome = await emq.tasks(function).run(held_job(function.payload()))
     with pytest.raises(ResultError, match="completed without a result"):
         function.decode_result(outcome.value)
 
@@ -221,7 +221,7 @@ async def test_an_unsupported_dataclass_fails_only_the_calls_that_pass_one(
     task = echo(Unsendable | None)
     assert await received_argument(task, None) is None
     assert len(records(caplog, "emq.tasks.unsupported_field")) == 1
-    assert emq.task(omitted).job()
+    assert emq.App().task(omitted).job()
     with pytest.raises(MalformedArgument, match="Connector"):
         task.job(Unsendable(None))
     for unusable in (echo(Unsendable), echo(Unsendable | None, strict=True)):

@@ -77,7 +77,7 @@ def test_an_apps_task_asks_for_the_type_of_an_argument(module):
 
 
 def test_a_type_may_be_defined_after_its_task(module):
-    later = emq.task(module.later)
+    later = emq.App().task(module.later)
     exec(LINE, vars(module))  # noqa: S102
 
     assert '{"line":{"quantity":2}}' in later.payload(module.Line(2))

@@ -16,45 +16,46 @@ from emq.testing import run_until_empty
 from tests.support.proxy import FaultProxy
 from tests.support.waiting import until
 
+app = emq.App("redis://queue.example")  # the fixture redirects it
 ADA = emq.group("USR", 7)
 
 
-@emq.task
+@app.task
 async def add(a: int, b: int) -> int:
     return a + b
 
 
-@emq.task
+@app.task
 async def total(job: emq.HeldJob) -> int:
     return sum(map(add.decode_result, (await job.children()).results.values()))
 
 
-@emq.task
+@app.task
 async def lane_of(job: emq.HeldJob) -> str | None:
     return job.group
 
 
-handler = emq.tasks(add, total, lane_of)
+workload = emq.tasks(app)
 
 
-async def test_handle_reports_the_status_and_result_of_its_job(jobs: emq.Queue) -> None:
-    handle = await add.enqueue(jobs, 1, b=2)
+async def test_handle_reports_the_status_and_result_of_its_job(default_queue: emq.Queue) -> None:
+    handle = await add.aenqueue(1, b=2)
     assert (await handle.status(), handle.duplicate) == (State.PENDING, False)
-    with pytest.raises(TimeoutError, match=f"{handle.id} of queue {jobs.name}"):
+    with pytest.raises(TimeoutError, match=f"{handle.id} of queue {default_queue.name}"):
         await handle.result(timedelta(milliseconds=10))
 
-    result, _ = await asyncio.gather(handle.result(60), run_until_empty(jobs, handler))
+    result, _ = await asyncio.gather(handle.result(60), run_until_empty(default_queue, workload))
 
     assert (result, await handle.status()) == (3, State.COMPLETED)
-    assert await add.handle(jobs, handle.id).result(timeout=60) == 3
+    assert await add.async_handle(handle.id).result(timeout=60) == 3
 
 
-async def test_a_cancelled_job_does_not_run(jobs: emq.Queue) -> None:
-    handle = await add.enqueue(jobs, 1, 2)
+async def test_a_cancelled_job_does_not_run(default_queue: emq.Queue) -> None:
+    handle = await add.aenqueue(1, 2)
 
     await handle.cancel()
 
-    assert (await run_until_empty(jobs, handler)).claimed == 0
+    assert (await run_until_empty(default_queue, workload)).claimed == 0
     assert await handle.status() is State.CANCELLED
     with pytest.raises(Cancelled):
         await handle.result()
@@ -76,12 +77,12 @@ async def test_a_cancelled_job_does_not_run(jobs: emq.Queue) -> None:
     ids=str,
 )
 async def test_options_combine_with_lanes(
-    jobs: emq.Queue, options: dict[str, Any], state: State, lane: str | None
+    default_queue: emq.Queue, options: dict[str, Any], state: State, lane: str | None
 ) -> None:
-    handle = await lane_of.using(lane=lane, **options).enqueue(jobs)
+    handle = await lane_of.using(lane=lane, **options).aenqueue()
     assert await handle.status() is state
 
-    await run_until_empty(jobs, handler, skip_delays=True)
+    await run_until_empty(default_queue, workload, skip_delays=True)
 
     assert await handle.result(60) == lane
 
@@ -92,14 +93,14 @@ async def test_options_combine_with_lanes(
     ids=["id", "key", "debounce"],
 )
 async def test_a_duplicate_returns_the_handle_of_the_existing_job(
-    jobs: emq.Queue, options: dict[str, Any], result: int
+    default_queue: emq.Queue, options: dict[str, Any], result: int
 ) -> None:
     once = add.using(**options)
 
-    first, second = await once.enqueue(jobs, 1, 1), await once.enqueue(jobs, 2, 2)
+    first, second = await once.aenqueue(1, 1), await once.aenqueue(2, 2)
 
     assert (second.id, first.duplicate, second.duplicate) == (first.id, False, True)
-    assert (await run_until_empty(jobs, handler, skip_delays=True)).completed == 1
+    assert (await run_until_empty(default_queue, workload, skip_delays=True)).completed == 1
     assert await second.result() == result
 
 
@@ -122,17 +123,13 @@ def test_invalid_options_are_refused(options: dict[str, Any], message: str) -> N
         add.using(**options)
 
 
-def test_enqueue_without_a_queue_raises_a_clear_error() -> None:
-    with pytest.raises(MalformedArgument, match="first argument must be a queue"):
-        add.enqueue(1, 2)
-
-
-async def test_an_uncertain_enqueue_names_the_id_to_retry_with(valkey_url: str, jobs: emq.Queue) -> None:
-    await add.enqueue(jobs, 0, 0)  # loads the script
-    async with FaultProxy(valkey_url) as proxy, emq.connect(proxy.url) as conn:
+async def test_an_uncertain_enqueue_names_the_id_to_retry_with(valkey_url: str, queue: str) -> None:
+    async with FaultProxy(valkey_url) as proxy:
+        task = emq.App(proxy.url).task(queue=queue)(add.function)
+        await task.aenqueue(0, 0)  # connects, and loads the script
         proxy.delay(60)
         before = proxy.counts.commands
-        sending = asyncio.ensure_future(add.enqueue(conn.queue(jobs.name), 1, 2))
+        sending = asyncio.ensure_future(task.aenqueue(1, 2))
         await until(lambda: proxy.counts.commands > before)
 
         await proxy.stop()
@@ -141,53 +138,52 @@ async def test_an_uncertain_enqueue_names_the_id_to_retry_with(valkey_url: str, 
             await sending
 
 
-async def test_tasks_form_flows_with_typed_results(jobs: emq.Queue) -> None:
+async def test_tasks_form_flows_with_typed_results(default_queue: emq.Queue) -> None:
     flow = emq.Flow(total.job(), [add.job(1, 2), add.job(3, 4)])
-    await jobs.flows.enqueue(flow)
+    await default_queue.flows.enqueue(flow)
 
-    await run_until_empty(jobs, handler)
+    await run_until_empty(default_queue, workload)
 
-    assert await total.handle(jobs, flow.job[0]).result() == 10
-
-
-async def test_task_can_be_scheduled_to_repeat(jobs: emq.Queue) -> None:
-    await Repeats(jobs.conn, jobs.name, clock=lambda: 0).every("sum", 3_600_000, add.payload(1, 2))
-    await jobs.repeats.fire()
-    (row,) = await jobs.admin.browse()
-
-    await run_until_empty(jobs, handler)
-
-    assert await add.handle(jobs, row.id).result() == 3
+    assert await total.async_handle(flow.job[0]).result() == 10
 
 
-def test_a_sync_queue_gives_blocking_handles(valkey_url: str, queue: str) -> None:
-    with emq.sync.Producer(valkey_url) as producer:
-        sums = producer.queue(queue)
-        now, later = add.enqueue(sums, 1, 2), add.using(delay=3_600).enqueue(sums, 3, 4)
-        assert (now.status(), later.status()) == (State.PENDING, State.SCHEDULED)
+async def test_task_can_be_scheduled_to_repeat(default_queue: emq.Queue) -> None:
+    await Repeats(default_queue.conn, default_queue.name, clock=lambda: 0).every(
+        "sum", 3_600_000, add.payload(1, 2)
+    )
+    await default_queue.repeats.fire()
+    (row,) = await default_queue.admin.browse()
 
-        later.cancel()
-        sums.call(lambda queue: run_until_empty(queue, handler, skip_delays=True))
+    await run_until_empty(default_queue, workload)
 
-        assert now.result(60) == add.handle(sums, now.id).result() == 3
-        with pytest.raises(Cancelled):
-            later.result()
+    assert await add.async_handle(row.id).result() == 3
 
 
-async def test_handles_read_the_latest_progress(jobs: emq.Queue) -> None:
-    @emq.task
+def test_a_blocking_enqueue_gives_blocking_handles(emq_worker) -> None:
+    now, later = add.enqueue(1, 2), add.using(delay=3_600).enqueue(3, 4)
+    assert (now.status(), later.status()) == (State.PENDING, State.SCHEDULED)
+
+    later.cancel()
+    emq_worker(app, skip_delays=True)
+
+    assert now.result(60) == add.handle(now.id).result() == 3
+    with pytest.raises(Cancelled):
+        later.result()
+
+
+async def test_handles_read_the_latest_progress(default_queue: emq.Queue) -> None:
+    @emq.App().task
     async def export(job: emq.HeldJob) -> None:
         await job.progress(f"{job.attempt} of 2 ✓")
         if job.attempt == 1:
             raise emq.Again(timedelta(hours=1))
 
-    handle = await export.enqueue(jobs)
+    handle = await export.aenqueue()
     assert await handle.progress() is None
 
-    await run_until_empty(jobs, emq.tasks(export))
+    await run_until_empty(default_queue, emq.tasks(export))
     assert await handle.progress() == "1 of 2 ✓"
-    with emq.sync.Producer(jobs.conn.url) as producer:
-        assert export.handle(producer.queue(jobs.name), handle.id).progress() == "1 of 2 ✓"
+    assert export.handle(handle.id).progress() == "1 of 2 ✓"
 
-    await run_until_empty(jobs, emq.tasks(export), skip_delays=True)
+    await run_until_empty(default_queue, emq.tasks(export), skip_delays=True)
     assert (await handle.status(), await handle.progress()) == (State.COMPLETED, None)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import threading
 from datetime import timedelta
 
@@ -12,7 +11,6 @@ from freezegun import freeze_time
 from httpx import ASGITransport, AsyncClient
 
 import emq
-from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
 
@@ -21,10 +19,6 @@ app = emq.App("redis://queue.example")  # the fixture redirects it
 
 @app.task(queue="mail")
 def send(to: str) -> None: ...
-
-
-@emq.task
-async def ship() -> None: ...
 
 
 async def test_every_kind_of_fastapi_caller_enqueues(emq_worker) -> None:
@@ -64,18 +58,3 @@ def test_a_frozen_clock_stops_neither_the_producer_nor_the_worker(emq_worker, mo
             handles[0].result(0.01)
 
         assert emq_worker(clocks, skip_delays=True).completed == 2
-
-
-@pytest.mark.usefixtures("recwarn")  # it keeps Python's own warning out of the report
-async def test_an_enqueue_that_another_thread_drops_is_logged_with_the_cure(jobs: emq.Queue, caplog) -> None:
-    loop, background = asyncio.get_running_loop(), BackgroundTasks()
-    background.add_task(lambda: asyncio.run_coroutine_threadsafe(ship.enqueue(jobs), loop).result())
-    background.add_task(ship.enqueue, jobs)
-
-    await background()
-    await until(lambda: caplog.records)
-
-    (record,) = caplog.records
-    assert (record.levelname, (await jobs.counts()).pending) == ("ERROR", 1)
-    assert "task ship was not enqueued" in record.getMessage()
-    assert "emq.App" in record.getMessage()

@@ -125,19 +125,21 @@ async def test_until_empty_follows_a_death_through_queues_that_claim_nothing(
 
 
 @pytest.mark.parametrize("is_chosen", [False, True], ids=["own queue", "chosen queue"])
-async def test_a_wrapper_that_hides_the_app_delivers_hooks_before_it_has_run_a_job(
+async def test_a_raw_worker_leaves_the_hooks_to_an_app_s_worker_that_has_run_no_job(
     make_shop, jobs, is_chosen
 ):
     shop, queue = make_shop(), jobs.conn.queue(f"{jobs.name}.urgent") if is_chosen else jobs
+    workload = emq.tasks(shop.app)
     await shop.export.using(queue=queue.name).aenqueue(LINES)
     await die(queue)
 
-    async def wrapper(job):
-        return await emq.tasks(shop.app)(job)
+    async def raw_handler(job): ...
+
+    assert (await run_until_empty(queue, raw_handler)).claimed == 0
+    assert (await jobs.counts()).waiting == 0
 
     for each in (queue, jobs):
-        await run_until_empty(each, wrapper)
-
+        await run_until_empty(each, workload)
     assert shop.deaths == [(LINES, "raise")]
 
 
@@ -153,8 +155,8 @@ async def test_an_app_s_worker_delivers_the_hooks_of_a_queue_that_another_proces
 
 async def test_the_producer_s_code_chooses_the_hook(make_shop, jobs):
     shop = make_shop()
-    stub = emq.task(name="export")(lambda lines: None)
-    await stub.enqueue(jobs, [])
+    stub = emq.App(jobs.conn.url).task(queue=jobs.name, name="export")(lambda lines: None)
+    await stub.aenqueue([])
 
     assert (await run_until_empty(jobs, emq.tasks(shop.app))).dead == 1
     assert shop.deaths == []
@@ -269,7 +271,7 @@ def test_a_hook_must_take_every_call_of_its_task(function, hook, problem):
         assert list(app.tasks) == [hook.__name__]
 
 
-@pytest.mark.parametrize("hook", [takes_id, "takes_id", emq.task(takes_id), emq.App().task(takes_id)])
+@pytest.mark.parametrize("hook", [takes_id, "takes_id", emq.App().task(takes_id)])
 def test_a_hook_must_be_a_task_of_the_same_app(hook):
     with pytest.raises(emq.MalformedArgument, match="task of the same app"):
         emq.App().task(on_dead=hook)

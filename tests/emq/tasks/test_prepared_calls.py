@@ -232,7 +232,7 @@ def test_a_def_task_uses_its_job_with_plain_calls(emq_worker):
 def test_a_def_task_can_be_called_directly_with_a_test_job():
     job = held_job(results={count: [3, 1], quote: [datetime(2030, 1, 1, tzinfo=UTC)]})
 
-    @emq.task
+    @emq.App().task
     def total(job: emq.SyncJob) -> int:
         job.progress("adding")
         return sum(job.results(count))
@@ -248,13 +248,6 @@ def test_the_parent_of_a_flow_that_lists_no_tasks_gets_every_result(emq_worker):
     emq_worker(app)
 
     assert count.handle(parent[0]).result() == 3
-
-
-def test_an_async_task_cannot_take_a_blocking_job():
-    async def task(job: emq.SyncJob): ...
-
-    with pytest.raises(emq.MalformedArgument):
-        emq.tasks(emq.task(task))
 
 
 async def test_calls_that_differ_only_in_their_queue_reach_their_own(conn, queue):

@@ -33,11 +33,11 @@ async def reported_pids(report: Path) -> list[int]:
     return [int(pid) for pid in report.read_text().split()]
 
 
-async def test_child_process_is_reused_and_exits_with_the_worker(jobs: emq.Queue) -> None:
-    handler, large = emq.tasks(whoami), "ä" * 1_000_000
-    handles = [await whoami.enqueue(jobs, DAY, large) for _ in range(2)]
+async def test_child_process_is_reused_and_exits_with_the_worker(default_queue: emq.Queue) -> None:
+    workload, large = emq.tasks(whoami), "ä" * 1_000_000
+    handles = [await whoami.aenqueue(DAY, large) for _ in range(2)]
 
-    await run_until_empty(jobs, handler, options=emq.WorkerOptions(concurrency=1))
+    await run_until_empty(default_queue, workload, options=emq.WorkerOptions(concurrency=1))
 
     ((pid, day, padding),) = {await handle.result() for handle in handles}
     assert (day, padding) == (DAY, large)
@@ -47,7 +47,7 @@ async def test_child_process_is_reused_and_exits_with_the_worker(jobs: emq.Queue
 
 
 @pytest.mark.thorough
-async def test_each_failure_fails_only_its_own_job(jobs: emq.Queue) -> None:
+async def test_each_failure_fails_only_its_own_job(default_queue: emq.Queue) -> None:
     reasons = {
         "exit": "ProcessDied: the task's process exited with status 3",
         "kill": "ProcessDied: the task's process was killed by signal 9",
@@ -60,12 +60,14 @@ async def test_each_failure_fails_only_its_own_job(jobs: emq.Queue) -> None:
     before = set(children(os.getpid()))
     bad, good = {}, []
     for how, reason in reasons.items():
-        bad[reason] = await misbehave.enqueue(jobs, how)
-        good.append(await whoami.enqueue(jobs, DAY))
-    bad["longer than 50 ms, so its process was killed"] = await overrun.enqueue(jobs)
-    mistyped = await misbehave.enqueue(jobs, "return")
+        bad[reason] = await misbehave.aenqueue(how)
+        good.append(await whoami.aenqueue(DAY))
+    bad["longer than 50 ms, so its process was killed"] = await overrun.aenqueue()
+    mistyped = await misbehave.aenqueue("return")
 
-    stats = await run_until_empty(jobs, emq.tasks(process_tasks), options=emq.WorkerOptions(concurrency=2))
+    stats = await run_until_empty(
+        default_queue, emq.tasks(process_tasks), options=emq.WorkerOptions(concurrency=2)
+    )
 
     assert (stats.completed, stats.retried, stats.dead) == (len(good) + 1, 0, len(bad))
     for reason, handle in bad.items():
@@ -73,13 +75,18 @@ async def test_each_failure_fails_only_its_own_job(jobs: emq.Queue) -> None:
             await handle.result()
     with pytest.raises(ResultError, match="must be int"):
         await mistyped.result()
-    assert 'raise KeyError("missing")' in (await jobs.dead_letters.peek(bad[reasons["raise"]].id)).traceback
+    assert (
+        'raise KeyError("missing")'
+        in (await default_queue.dead_letters.peek(bad[reasons["raise"]].id)).traceback
+    )
     assert set(children(os.getpid())) <= before
 
 
-async def test_cancelling_kills_the_child_and_its_subprocess(jobs: emq.Queue, tmp_path: Path) -> None:
-    handle = await hang.enqueue(jobs, tmp_path / "pids")
-    working = asyncio.create_task(run_until_empty(jobs, emq.tasks(hang)))
+async def test_cancelling_kills_the_child_and_its_subprocess(
+    default_queue: emq.Queue, tmp_path: Path
+) -> None:
+    handle = await hang.aenqueue(tmp_path / "pids")
+    working = asyncio.create_task(run_until_empty(default_queue, emq.tasks(hang)))
     pids = await reported_pids(tmp_path / "pids")
 
     await handle.cancel()
@@ -89,22 +96,24 @@ async def test_cancelling_kills_the_child_and_its_subprocess(jobs: emq.Queue, tm
 
 
 async def test_child_ignores_sigterm_and_is_replaced_without_failing_a_job_if_it_dies_idle() -> None:
-    handler = emq.tasks(whoami)
+    workload = emq.tasks(whoami)
 
     async def child() -> int:
-        return whoami.decode_result((await handler(held_job(whoami.payload(DAY)))).value)[0]
+        return whoami.decode_result((await workload.run(held_job(whoami.payload(DAY)))).value)[0]
 
     first = await child()
     os.kill(first, signal.SIGTERM)
     assert await child() == first
     os.kill(first, signal.SIGKILL)
     assert await child() != first
-    await handler.on_worker_stop()
+    await workload.on_stop()
 
 
-async def test_killing_the_worker_leaves_no_process(jobs: emq.Queue, valkey_url: str, tmp_path: Path) -> None:
-    await hang.enqueue(jobs, tmp_path / "pids")
-    words = ["emq", "work", f"{process_tasks.__name__}:hang", jobs.name, "--url", valkey_url]
+async def test_killing_the_worker_leaves_no_process(
+    default_queue: emq.Queue, emq_server: str, tmp_path: Path
+) -> None:
+    await hang.aenqueue(tmp_path / "pids")
+    words = ["emq", "work", f"{process_tasks.__name__}:hang", default_queue.name, "--url", emq_server]
     worker = Program.start("worker", words, dict(os.environ), ROOT, tmp_path / "log")
     try:
         pids = await reported_pids(tmp_path / "pids")
@@ -124,7 +133,9 @@ if __name__ != "__main__":
 class Square:
     side: int
 
-@emq.task(process=True, attempts=1, timeout=TIMEOUT_S)
+app = emq.App(sys.argv[1])
+
+@app.task(queue=sys.argv[2], process=True, attempts=1, timeout=TIMEOUT_S)
 def grow(square: Square) -> Square:
     print("growing")
     return Square(square.side + 1)
@@ -132,7 +143,7 @@ def grow(square: Square) -> Square:
 async def main():
     async with emq.connect(sys.argv[1]) as conn:
         queue = conn.queue(sys.argv[2])
-        handle = await grow.enqueue(queue, Square(1))
+        handle = await grow.aenqueue(Square(1))
         await emq.Worker(queue, emq.tasks(grow)).run(until_empty=True)
         print(await handle.result())
 
@@ -169,12 +180,12 @@ def test_a_script_without_a_main_guard_fails_with_a_hint_to_add_one(
 def test_tasks_that_a_child_cannot_run_are_refused_when_the_worker_starts() -> None:
     def local() -> None: ...
 
-    def with_job(job: emq.HeldJob) -> None: ...
+    def with_job(job: emq.SyncJob) -> None: ...
 
     with pytest.raises(MalformedArgument, match="top level"):
-        emq.tasks(emq.task(process=True)(local))
-    with pytest.raises(MalformedArgument, match=r"cannot take an emq\.HeldJob"):
-        emq.tasks(emq.task(process=True)(with_job))
+        emq.tasks(emq.App().task(process=True)(local))
+    with pytest.raises(MalformedArgument, match="cannot take the job"):
+        emq.tasks(emq.App().task(process=True)(with_job))
 
 
 async def test_a_child_receives_only_the_options_that_it_needs(jobs):

@@ -184,7 +184,7 @@ async def test_stats_counts_every_pending_hook_until_the_manual_s_command_delete
 
 @pytest.mark.parametrize("member", [{}, {"step": []}, {"step": "first"}, {"step": [[]]}, {"step": 7}, [], 7])
 async def test_a_children_member_does_not_choose_a_raw_parent_s_results(jobs, member):
-    step, seen = emq.task(name="step")(lambda number: number), []
+    step, seen = emq.App().task(name="step")(lambda number: number), []
     children = [step.job(1), step.job(2)]
     if member == {"step": "first"}:
         member = {"step": [children[0][0]] * 3}

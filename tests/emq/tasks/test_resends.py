@@ -55,8 +55,8 @@ async def test_a_single_attempt_runs_once_if_it_ends_before_the_resend(
 @pytest.mark.parametrize("remember_ms", [0, 20_000])
 async def test_the_result_expires_on_time_although_the_id_stays_taken(conn, queue, remember_ms):
     jobs = conn.queue(queue, remember_ms=remember_ms)
-    charge = emq.task(name="charge", attempts=1)(lambda: "paid")
-    handle = await charge.enqueue(jobs)
+    charge = emq.App(conn.url).task(queue=queue, name="charge", attempts=1)(lambda: "paid")
+    handle = await charge.aenqueue()
     await run_until_empty(jobs, emq.tasks(charge))
     row = emq.Keyspace(queue).job(handle.id)
 
@@ -68,7 +68,7 @@ async def test_the_result_expires_on_time_although_the_id_stays_taken(conn, queu
     assert await handle.status() == "absent"
     with pytest.raises(emq.Gone):
         await handle.result()
-    assert (await charge.using(id=handle.id).enqueue(jobs)).duplicate
+    assert (await charge.using(id=handle.id).aenqueue()).duplicate
     assert 0 < await conn.command("PTTL", row) <= 60_000
 
 
@@ -76,7 +76,7 @@ async def test_other_jobs_leave_no_marker_if_nothing_is_remembered(conn, queue):
     async def raw_handler(job): ...
 
     jobs = conn.queue(queue, remember_ms=0)
-    retried = emq.task(name="retried", attempts=2)(lambda: None)
+    retried = emq.App().task(name="retried", attempts=2)(lambda: None)
     for handler in (raw_handler, emq.tasks(retried)):
         id, payload = retried.job()
         await jobs.enqueue(id, payload)

@@ -13,30 +13,31 @@ from emq.worker.settling import endings
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, find_inconsistencies
 
+old_app, new_app = emq.App(), emq.App()
 sent: list[str] = []
 
 
-@emq.task(name="send", attempts=1)
+@old_app.task(name="send", attempts=1)
 async def old_send(to: str) -> None:
     sent.append(to)
 
 
-@emq.task(name="send", attempts=1)
+@new_app.task(name="send", attempts=1)
 async def new_send(to: str, copy: str = "") -> None:
     sent.append(to)
 
 
-@emq.task(attempts=1)
+@new_app.task(attempts=1)
 async def post(to: str) -> None:
     sent.append(to)
 
 
-@emq.task(attempts=5)
+@new_app.task(attempts=5)
 async def phone() -> None:
     sent.append("phone")
 
 
-OLD, NEW = emq.tasks(old_send), emq.tasks(new_send, post, phone)
+OLD, NEW = emq.tasks(old_app), emq.tasks(new_app)
 
 
 @pytest.mark.slow
@@ -111,10 +112,9 @@ async def test_run_until_empty_fails_a_job_that_its_worker_cannot_run(
 
 
 @pytest.mark.slow
-def test_emq_worker_fixture_fails_a_job_with_an_unknown_task(emq_worker, emq_server: str) -> None:
-    with emq.sync.Producer(emq_server) as producer:
-        post.enqueue(producer.queue("mail"), "Ada")
+def test_emq_worker_fixture_fails_a_job_with_an_unknown_task(emq_worker) -> None:
+    post.enqueue("Ada")
 
-    stats = emq_worker("mail", OLD)
+    stats = emq_worker("default", OLD)
 
     assert (stats.retried, stats.dead, stats.delayed) == (19, 1, 0)

@@ -95,7 +95,7 @@ REPEATED_HOUR = datetime(2026, 10, 25, 2, 30, fold=1, tzinfo=ZoneInfo("Europe/Be
 
 
 @cache
-def echo(annotation: Any, strict: bool = True) -> emq.Task[..., ..., Any]:
+def echo(annotation: Any, strict: bool = True) -> emq.AppTask[..., ..., Any]:
     """Return a task that takes and returns a value of this type."""
 
     async def function(value):
@@ -103,16 +103,16 @@ def echo(annotation: Any, strict: bool = True) -> emq.Task[..., ..., Any]:
         return value
 
     function.__annotations__ = {"value": annotation, "return": annotation}
-    return emq.task(strict=strict)(function)
+    return emq.App().task(strict=strict)(function)
 
 
 received: list[object] = []
 
 
-def handled(task: emq.Task[..., ..., Any], payload: str) -> bytes:
+def handled(task: emq.AppTask[..., ..., Any], payload: str) -> bytes:
     """Run a job whose task never waits, and return its stored result."""
     with pytest.raises(StopIteration) as ended:
-        emq.tasks(task)(held_job(payload)).send(None)
+        emq.tasks(task).run(held_job(payload)).send(None)
     return b"" if ended.value.value is emq.DONE else ended.value.value.value
 
 
@@ -128,7 +128,7 @@ def as_result(annotation: Any, value: object) -> Any:
         return value
 
     function.__annotations__ = {"return": annotation}
-    task = emq.task(function)
+    task = emq.App().task(function)
     return task.decode_result(handled(task, task.payload()))
 
 

@@ -44,7 +44,7 @@ def test_scalars_are_encoded_as_if_they_were_checked(annotation: Any) -> None:
     "function", [lambda: 0, lambda a, b=0, c=0: 0, lambda a, *, b, c=0: 0, lambda a=0, /, b=0, *, c=0: 0]
 )
 def test_arguments_are_bound_as_python_binds_them(function) -> None:
-    task, signature = emq.task(function, name="f"), inspect.signature(function)
+    task, signature = emq.App().task(function, name="f"), inspect.signature(function)
 
     def expected(*args, **kwargs) -> str:
         call = {"task": "f", "arguments": signature.bind(*args, **kwargs).arguments}

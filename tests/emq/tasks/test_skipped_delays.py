@@ -165,13 +165,13 @@ async def test_a_job_may_write_to_the_outbox_of_a_worker_that_has_had_its_turn(
     ship = shop.task(name="ship")(lambda: None)
     metadata.create_all(engine)
 
-    @emq.task
+    @emq.App().task(queue="orders")
     def order() -> None:
         with engine.begin() as transaction:
             ship.using(transaction=transaction).enqueue()
 
     default, orders = emq_conn.queue("default"), emq_conn.queue("orders")
-    await order.enqueue(orders)
+    await order.aenqueue()
     turns = [
         (queue, partial(LoneWorker, queue, emq.tasks(tasks)))
         for queue, tasks in [(default, shop), (orders, order)]

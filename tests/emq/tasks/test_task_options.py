@@ -248,9 +248,3 @@ def test_the_typed_overload_and_the_docstring_have_every_option_with_its_default
     assert not undocumented, (
         f"In emq/app/application.py, add {undocumented} to the Args of App.task's docstring."
     )
-
-
-def test_the_decorator_without_an_app_names_exactly_the_options_that_it_takes():
-    sentence = emq.task.__doc__.partition("The options are")[2].partition("which mean")[0]
-
-    assert sentence.split("``")[1::2] == [*inspect.signature(emq.task).parameters][1:]

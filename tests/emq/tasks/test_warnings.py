@@ -59,7 +59,7 @@ def test_a_plain_number_that_looks_like_seconds_is_reported_once(emq_worker, cap
     app, is_outcome = emq.App(), isinstance(delay, Exception)
 
     @app.task(name=queue, backoff=None if is_outcome else delay)
-    def poll(job: emq.HeldJob) -> None:
+    def poll(job: emq.SyncJob) -> None:
         if job.token < 3:
             raise delay if is_outcome else emq.Again
 
@@ -325,7 +325,7 @@ def test_each_job_is_logged_at_debug_and_failures_are_counted_by_task(emq_worker
 
 
 def test_the_console_leads_with_the_tasks_name_as_text():
-    payload = emq.task(name="<send>")(lambda to: None).payload("Ada").encode()
+    payload = emq.App().task(name="<send>")(lambda to: None).payload("Ada").encode()
 
     assert str(preview(payload)).startswith("<code><b>&lt;send&gt;</b> {")
 
