@@ -36,6 +36,12 @@ class _NamedBackoff:
     def __repr__(self) -> str:
         return self._name
 
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, _NamedBackoff) and self._name == other._name
+
+    def __hash__(self) -> int:
+        return hash(self._name)
+
 
 def fixed(ms: Milliseconds) -> Backoff:
     """Return a backoff that always waits ``ms`` milliseconds.

@@ -263,6 +263,7 @@ class Worker:
                         ):
                             await self._serve(until_empty)
                 finally:
+                    self._records.close()
                     if self._workload.on_stop is not None:
                         await self._workload.on_stop()
         finally:

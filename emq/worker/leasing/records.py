@@ -38,6 +38,9 @@ class ServerRecords(JobRecords):
     def __init__(self, queue: Queue, lease_ms: int) -> None:
         self._queue = queue
         self._loop = queue.conn._loop
+        self._producer = sync.Producer(
+            queue.conn.url, remember_ms=queue.conn.remember_ms
+        )  # connects on first use
         self._lease_ms = lease_ms
         self._keys = Keyspace(queue.name)
         self._notes = NoteWriter()
@@ -53,8 +56,11 @@ class ServerRecords(JobRecords):
 
     @cached_property
     def blocking_source(self) -> sync.Queue:
-        conn = self._queue.conn
-        return sync.Producer(conn.url, remember_ms=conn.remember_ms).queue(self._queue.name)
+        return self._producer.queue(self._queue.name)
+
+    def close(self) -> None:
+        """Close the connection of `blocking_source`, if a job has used it."""
+        self._producer.close()
 
     def run_blocking(self, coroutine: Coroutine[Any, Any, T]) -> T:
         if current_loop() is self._loop:

@@ -10,7 +10,6 @@ from ...app.arguments import PAYLOAD_PREFIX, parse_payload
 from ...app.job import HeldJob
 from ...app.returns import RefusedResult
 from ...outbox.rows import KEPT_ID_MS
-from ...queue.dead_letter_log import task_name
 from ...queue.settling import MIN_KEPT_ID_MS
 from ...results import WAIT_FOR_WORKER, Again, Claim, Dead, Unrunnable
 from ..options import JobPolicy
@@ -85,23 +84,30 @@ class TaskHandler:
 
     def _require_same_options(self, runner: Runner, claimed_payload: bytes) -> None:
         """Refuse a job whose payload a middleware has replaced, if the worker has admitted it with other options."""
-        name, finishing = runner.task.name, self._workload.finishing
-        admitted_with = (self._policy_for(claimed_payload), task_name(claimed_payload) in finishing)
-        if admitted_with != (runner.policy, name in finishing):
+        if self._options_of(self._runner_for(claimed_payload)) != self._options_of(runner):
             raise self._refuse(
-                f"a middleware replaced a payload with a call of task {name}, so the worker could not apply that "
-                "task's attempts, timeout, backoff or finish; keep the task's name readable, and change only the "
-                "arguments"
+                f"a middleware replaced a payload with a call of task {runner.task.name}, so the worker could not "
+                "apply that task's attempts, timeout, backoff or finish; keep the task's name readable, and change "
+                "only the arguments"
             )
 
+    def _options_of(self, runner: Runner | None) -> tuple[object, ...]:
+        if runner is None:
+            return None, None, None, False
+        task = runner.task
+        return task.attempts, task.timeout_ms, task.backoff, task.name in self._workload.finishing
+
     def _policy_for(self, payload: bytes) -> JobPolicy | None:
-        """Find the policy of a job, usually without parsing its payload."""
+        runner = self._runner_for(payload)
+        return runner.policy if runner else None
+
+    def _runner_for(self, payload: bytes) -> Runner | None:
+        """Find the runner of a job, usually without parsing its payload."""
         prefix = payload[: payload.find(b'"', len(PAYLOAD_PREFIX))]
         try:
-            runner = self._by_prefix.get(prefix) or self.find(parse_payload(payload)[0])
+            return self._by_prefix.get(prefix) or self.find(parse_payload(payload)[0])
         except Dead:
             return None
-        return runner.policy if runner else None
 
     def _read_call(self, payload: bytes) -> tuple[Runner, object]:
         name, arguments = parse_payload(payload)
