@@ -7,7 +7,7 @@ from statistics import median
 
 from bench.page.markdown import blocks, format_rate, table
 from bench.page.summary import Standing
-from bench.peers.measuring import BASELINE, BATCH, LOW_LEVEL, NATIVE_FIRST, NATIVE_LATER, RAW, SCRIPT, TASKS
+from bench.peers.measuring import BASELINE, BATCH, NATIVE_FIRST, NATIVE_LATER, RAW, SCRIPT, TASKS
 from bench.peers.roster import PEERS
 from bench.records import Raw
 
@@ -16,9 +16,9 @@ _PATH = "[Bulk and async](#bulk-enqueue-and-async-handlers)"
 _REPORT = "The [appendix](results/peers.md) has flows, and each library's settings and guarantees."
 TASK_CALLS = (
     "Typed tasks use the calls that the manual teaches: `task.prepare`, the blocking `app.enqueue_many`, and a worker "
-    "for `emq.tasks(app)`. Low-level tasks use `@emq.task`, `task.job` and the async `queue.enqueue_many`."
+    "for `emq.tasks(app)`."
 )
-_TASK_FRAMEWORKS = frozenset({TASKS, LOW_LEVEL, *(peer.name for peer in PEERS if peer.tasks)})
+_TASK_FRAMEWORKS = frozenset({TASKS, *(peer.name for peer in PEERS if peer.tasks)})
 
 
 def standings(data: Raw) -> list[Standing]:

@@ -27,7 +27,6 @@ WARM_UP_JOBS = 1_000
 """The number of jobs in the warm-up run. Later runs use a multiple of it, because drivers enqueue 1,000 at a time."""
 
 BASELINE, RAW, TASKS = "Baseline", "emq, raw payloads", "emq, typed tasks"
-LOW_LEVEL = "emq, low-level tasks"
 BATCH = "emq, batch handler"
 SCRIPT = "emq, Lua script"
 RELEASE = "release"
@@ -35,8 +34,8 @@ NATIVE_FIRST, NATIVE_LATER = "emq, native, first extension", "emq, native, later
 
 # For each operation, the label of each emq variant and the function in drivers/drive_emq.py that runs it.
 _VARIANTS = {
-    "enqueue": {RAW: "enqueue", TASKS: "enqueue_tasks", LOW_LEVEL: "enqueue_low_level"},
-    "drain": {RAW: "drain", TASKS: "drain_tasks", LOW_LEVEL: "drain_low_level", BATCH: "drain_batches"},
+    "enqueue": {RAW: "enqueue", TASKS: "enqueue_tasks"},
+    "drain": {RAW: "drain", TASKS: "drain_tasks", BATCH: "drain_batches"},
     "flows": {RAW: "flows"},
     "drain_flows": {RAW: "drain_flows"},
     "extend": {SCRIPT: "extend", NATIVE_FIRST: "extend_native", NATIVE_LATER: "extend_native_again"},

@@ -27,8 +27,8 @@ Measured with {machine}. This command wrote the page:
   the same interpreter. ArdiQ and BlitzQ need 3.12; `PEERS_PYTHON` selects one.
 - Payloads are 100 bytes, and the handler only counts its calls. Real handlers narrow the differences.
 - emq has its default options. The other libraries have the [settings](#settings) listed below.
-- Typed tasks use `task.prepare`, `app.enqueue_many` and an app's worker; low-level tasks use `@emq.task` and a queue.
-  Both encode and check their arguments, so compare those rows with task frameworks.
+- Typed tasks use `task.prepare`, `app.enqueue_many` and an app's worker.
+  They encode and check their arguments, so compare their row with task frameworks.
 - The baseline sends emq's own batched script calls, packed in advance, over a bare socket. It shows the rate at
   which the server runs them when the client costs nothing.
 - A slow library gets only as many jobs as it handles in about {run_s} s.

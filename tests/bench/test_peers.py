@@ -15,7 +15,7 @@ from bench import floor
 from bench.peers import installing, page
 from bench.peers.driver import Driver, DriverError, UnsupportedOperation
 from bench.peers.installing import DRIVERS, Program
-from bench.peers.measuring import LOW_LEVEL, RAW, TASKS, Contender, Lineup
+from bench.peers.measuring import RAW, TASKS, Contender, Lineup
 from bench.peers.roster import EMQ, PEERS
 from emq.keys import Keyspace
 from tests.support.servers import Kind
@@ -108,7 +108,7 @@ async def test_a_comparison_measures_the_baseline_and_every_variant_of_emq(own_s
         contenders = await Lineup(conn, {EMQ.name: driver}).compare("drain", jobs=50, rounds=1)
 
     assert [(one.name, one.error, len(one.times_s)) for one in contenders] == [
-        (name, None, 1) for name in ("Baseline", RAW, TASKS, LOW_LEVEL, "emq, batch handler")
+        (name, None, 1) for name in ("Baseline", RAW, TASKS, "emq, batch handler")
     ]
 
 
@@ -118,7 +118,7 @@ async def test_only_the_typed_rows_enqueue_through_the_app(own_server, tmp_path)
     program = Program((sys.executable, "-c", code), {"PYTHONPATH": f"{DRIVERS}:{installing.ROOT}"})
 
     async with Driver(program, own_server.url, tmp_path / "log") as driver:
-        assert await driver.seconds("enqueue_low_level", 5) > 0
+        assert await driver.seconds("enqueue", 5) > 0
         for operation in ("enqueue_tasks", "drain_tasks"):
             with pytest.raises(DriverError, match="enqueue_many"):
                 await driver.seconds(operation, 5)

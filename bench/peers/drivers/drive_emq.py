@@ -26,11 +26,6 @@ async def noop(payload: str) -> None:
     handled.one()
 
 
-@emq.task(name=noop.name)  # the same name makes the payloads equal
-async def low_level_noop(payload: str) -> None:
-    handled.one()
-
-
 async def handle_job(job: emq.HeldJob) -> None:
     handled.one()
 
@@ -53,11 +48,6 @@ async def _fill_tasks(queue: emq.Queue, jobs: int) -> None:
             app.enqueue_many([noop.prepare(PAYLOAD) for _ in range(min(BATCH_SIZE, jobs - offset))])
 
     await asyncio.to_thread(fill)
-
-
-async def _fill_low_level(queue: emq.Queue, jobs: int) -> None:
-    for offset in range(0, jobs, BATCH_SIZE):
-        await queue.enqueue_many([low_level_noop.job(PAYLOAD) for _ in range(min(BATCH_SIZE, jobs - offset))])
 
 
 async def _fill_flows(queue: emq.Queue, jobs: int) -> None:
@@ -116,20 +106,12 @@ async def enqueue_tasks(jobs: int) -> float:
     return await _enqueue(_fill_tasks, jobs)
 
 
-async def enqueue_low_level(jobs: int) -> float:
-    return await _enqueue(_fill_low_level, jobs)
-
-
 async def drain(jobs: int) -> float:
     return await _drain(_fill_raw, jobs, handler=handle_job)
 
 
 async def drain_tasks(jobs: int) -> float:
     return await _drain(_fill_tasks, jobs, handler=emq.tasks(app))
-
-
-async def drain_low_level(jobs: int) -> float:
-    return await _drain(_fill_low_level, jobs, handler=emq.tasks(low_level_noop))
 
 
 async def drain_batches(jobs: int) -> float:
@@ -158,7 +140,7 @@ async def extend_native_again(jobs: int) -> float:
 
 if __name__ == "__main__":
     serve(
-        *(enqueue, enqueue_tasks, enqueue_low_level, flows),
-        *(drain, drain_tasks, drain_low_level, drain_batches, drain_flows),
+        *(enqueue, enqueue_tasks, flows),
+        *(drain, drain_tasks, drain_batches, drain_flows),
         *(extend, extend_native, extend_native_again),
     )
