@@ -7,6 +7,7 @@ Each ``type: ignore`` marks a mistake that they must report: both fail on an ign
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable
 from datetime import timedelta
 from typing import assert_type
@@ -22,42 +23,45 @@ class Order(BaseModel):
     quantity: int
 
 
-@emq.task
+app = emq.App()
+
+
+@app.task
 async def greet(name: str) -> str:
     return name
 
 
-@emq.task
+@app.task
 def add(a: int, b: int = 1) -> int:
     return a + b
 
 
-@emq.task
-def count(job: emq.HeldJob, word: str) -> int:
+@app.task
+def count(job: emq.SyncJob, word: str) -> int:
     return len(word) * job.attempt
 
 
-@emq.task(name="orders.double", attempts=3, timeout=timedelta(minutes=1), backoff=emq.exponential(10, 100))
+@app.task(name="orders.double", attempts=3, timeout=timedelta(minutes=1), backoff=emq.exponential(10, 100))
 async def double(job: emq.HeldJob, order: Order) -> Order:
     return Order(quantity=2 * order.quantity)
 
 
-@emq.task(timeout=60, backoff=0.5)
+@app.task(timeout=60, backoff=0.5)
 def halve(number: float) -> float:
     return number / 2
 
 
-@emq.task(attempts=1)
+@app.task(attempts=1)
 async def shout(word: str) -> list[str]:
     return [word.upper()]
 
 
-@emq.task(attempts=1)
-def attempt(job: emq.HeldJob) -> int:
+@app.task(attempts=1)
+def attempt(job: emq.SyncJob) -> int:
     return job.attempt
 
 
-handler = emq.tasks(greet, add, count, double, halve, shout, attempt)
+workload = emq.tasks(greet, add, count, double, halve, shout, attempt)
 
 
 async def test_direct_calls_keep_their_types() -> None:
@@ -70,40 +74,56 @@ async def test_direct_calls_keep_their_types() -> None:
     assert assert_type(attempt(held_job()), int) == 1
 
 
-async def test_handles_have_the_type_of_the_result(valkey_url: str, queue: str) -> None:
-    async with emq.connect(valkey_url) as conn:
-        jobs = conn.queue(queue)
-        doubled = assert_type(await double.enqueue(jobs, Order(quantity=2)), emq.TaskHandle[Order])
-        counted = await count.using(delay=timedelta(hours=1)).enqueue(jobs, word="abc")
-        await run_until_empty(jobs, handler, skip_delays=True)
+async def test_handles_have_the_type_of_the_result(emq_worker: Callable[..., emq.WorkerStats]) -> None:
+    doubled = assert_type(await double.aenqueue(Order(quantity=2)), emq.TaskHandle[Order])
+    counted = await count.using(delay=timedelta(hours=1)).aenqueue(word="abc")
+    emq_worker(app, skip_delays=timedelta(hours=2))
 
-        assert assert_type(await doubled.result(), Order) == Order(quantity=4)
-        assert assert_type(await count.handle(jobs, counted.id).result(timeout=60), int) == 3
-        assert assert_type(await counted.status(), emq.State) is emq.State.COMPLETED
+    assert assert_type(await doubled.result(), Order) == Order(quantity=4)
+    assert assert_type(await count.async_handle(counted.id).result(timeout=60), int) == 3
+    assert assert_type(await counted.status(), emq.State) is emq.State.COMPLETED
 
 
-def test_a_sync_queue_gives_sync_handles(valkey_url: str, queue: str) -> None:
-    with emq.sync.Producer(valkey_url) as producer:
-        jobs = producer.queue(queue)
-        added = assert_type(add.enqueue(jobs, 1), emq.SyncTaskHandle[int])
-        assert_type(jobs.call(lambda queue: run_until_empty(queue, handler)), emq.WorkerStats)
+@pytest.mark.usefixtures("emq_worker")
+def test_a_blocking_enqueue_gives_a_sync_handle() -> None:
+    jobs = assert_type(add.queue, emq.sync.Queue)
+    added = assert_type(add.enqueue(1), emq.SyncTaskHandle[int])
+    assert_type(jobs.call(lambda queue: run_until_empty(queue, workload)), emq.WorkerStats)
 
-        assert assert_type(added.result(), int) == 2
-        assert assert_type(jobs.repeats.every("sum", 3_600_000, add.payload(1)), bool)
-        assert assert_type(jobs.status(added.id), emq.State) is emq.State.COMPLETED
+    assert assert_type(added.result(), int) == 2
+    assert assert_type(jobs.repeats.every("sum", 3_600_000, add.payload(1)), bool)
+    assert assert_type(jobs.status(added.id), emq.State) is emq.State.COMPLETED
 
 
-def test_wrong_arguments_are_reported(valkey_url: str, queue: str) -> None:
-    jobs = emq.sync.Producer(valkey_url).queue(queue)
+@pytest.mark.usefixtures("emq_worker")
+def test_wrong_arguments_are_reported() -> None:
     with pytest.raises(ValueError, match="must be int"):
-        add.enqueue(jobs, "one")  # type: ignore[call-overload]
+        add.enqueue("one")  # type: ignore[arg-type]
     with pytest.raises(TypeError, match="missing"):
-        count.using(key="k").enqueue(jobs)  # type: ignore[call-overload]
+        count.using(key="k").enqueue()  # type: ignore[call-arg]
     with pytest.raises(TypeError, match="too many"):
         attempt.job(held_job())  # type: ignore[call-arg]
 
 
-app = emq.App()
+def test_calling_a_workload_is_reported() -> None:
+    with pytest.raises(emq.MalformedArgument, match="middleware"):
+        emq.tasks(app)(held_job())  # type: ignore[operator]
+
+
+@app.task
+def follow_up(job: emq.SyncJob) -> None:
+    async def await_the_enqueue() -> None:
+        await job.source.enqueue(*add.job(2))  # type: ignore[misc]
+
+    assert assert_type(job.source, emq.sync.Queue).enqueue(*add.job(1)) is emq.ENQUEUED
+    with pytest.raises(TypeError, match="await"):
+        asyncio.run(await_the_enqueue())
+
+
+def test_the_source_of_a_sync_job_is_not_awaited(emq_worker: Callable[..., emq.WorkerStats]) -> None:
+    follow_up.enqueue()
+
+    assert emq_worker(app, raise_errors=True).completed == 3
 
 
 @app.task

@@ -121,7 +121,10 @@ def test_sync_producer_api_is_typed(valkey_url: str, queue: str) -> None:
         assert mail.lanes.send_until_landed([(emq.group("USR", 7), emq.mint("JOB"), "")]) == [emq.ENQUEUED]
 
 
-@emq.task
+app = emq.App()
+
+
+@app.task
 async def greet(name: str, times: int = 1) -> str:
     return name * times
 

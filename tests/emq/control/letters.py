@@ -11,7 +11,6 @@ import time
 from pathlib import Path
 
 import emq
-from emq.worker.options import JobPolicy
 
 
 def say(*words):
@@ -133,7 +132,7 @@ async def endless_startup():
     yield
 
 
-@emq.task
+@emq.App().task
 async def greet(name: str):
     print("hello", name)
 
@@ -144,9 +143,9 @@ several = emq.tasks(greet)
 def plain(job): ...
 
 
-async def perform(job):
-    """The payload names what to do. A job that gets stuck does so only in its first attempt."""
-    say(action := job.payload.decode(), job.attempt, os.getpid())
+async def perform(job: emq.HeldJob, action: str):
+    """Do what the action names. A job that gets stuck does so only in its first attempt."""
+    say(action, job.attempt, os.getpid())
     if action == "wait":
         while not Path("go").exists():
             await asyncio.sleep(0.01)
@@ -158,9 +157,10 @@ async def perform(job):
         ctypes.PyDLL(None).sleep(3600)
 
 
-perform.job_policy = lambda claim: JobPolicy(
-    max_attempts=1 if claim.payload == b"wait" else None,
-    timeout_ms=50 if (claim.payload, claim.attempt) == (b"thread", 1) else None,
+actions = emq.tasks(
+    emq.App().task(perform),
+    emq.App().task(name="wait", attempts=1)(perform),
+    emq.App().task(name="thread", timeout=0.05)(perform),
 )
 
 

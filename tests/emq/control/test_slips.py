@@ -146,7 +146,7 @@ async def test_drain_refuses_an_empty_selection(command, emq_conn, words):
 async def test_drain_warns_of_a_flag_that_a_lane_overrides(command, emq_conn, flag):
     mail = emq_conn.queue("mail")
     await mail.lanes.enqueue(LANE, ID, "")
-    await emq.task(name="later")(lambda: None).using(lane=LANE, delay=3_600).enqueue(mail)
+    await mail.lanes.enqueue_in(LANE, emq.mint("JOB"), "", 3_600_000)
 
     done = await command("drain", "mail", "--lane", "CUS:7", flag, "--yes")
 

@@ -339,7 +339,7 @@ def here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 async def test_the_handler_can_be_one_task_or_several(
     here: Path, capsys: pytest.CaptureFixture[str], handler: str
 ) -> None:
-    await load_handler(handler)(held_job('{"task":"greet","arguments":{"name":"Ada"}}'))
+    await load_handler(handler).run(held_job('{"task":"greet","arguments":{"name":"Ada"}}'))
     assert capsys.readouterr().out == "hello Ada\n"
 
 

@@ -26,7 +26,7 @@ app = emq.App()
 @app.task(queue={queue!r}, attempts=1)
 def send(): ...
 
-task_list = emq.tasks(emq.task(attempts=1)(send))
+task_list = emq.tasks(send)
 
 async def plain(job: emq.HeldJob):
     assert job.payload
@@ -77,7 +77,7 @@ FLAGS = {
 @pytest.fixture
 async def targets(work, jobs):
     (work.folder / "targets.py").write_text(TARGETS.format(queue=jobs.name))
-    await jobs.enqueue_many([emq.task(name="send")(lambda: None).job() for _ in range(3)])
+    await jobs.enqueue_many([emq.App().task(name="send")(lambda: None).job() for _ in range(3)])
 
 
 def test_every_flag_is_covered():
@@ -179,15 +179,11 @@ def test_a_raw_handler_is_refused_only_if_the_flag_is_certainly_wrong(
         assert verdict == ("warned" if records(caplog, "emq.work.batch_doubtful") else "accepted")
 
 
-async def test_a_worker_refuses_tasks_as_its_batch_handler_unless_a_middleware_may_split_the_batch(jobs):
+async def test_a_worker_refuses_tasks_as_its_batch_handler_even_if_a_middleware_splits_the_batch(jobs):
     async def one_by_one(given, call_next):
         return {job.id: await call_next(job) for job in given}
 
-    task = emq.task(name="send")(lambda: None)
-    with pytest.raises(emq.MalformedArgument):
-        emq.Worker(jobs, batch=emq.tasks(task))
-
-    await task.enqueue(jobs)
-    options = emq.WorkerOptions(middleware=[one_by_one])
-    await emq.Worker(jobs, batch=emq.tasks(task), options=options).run(until_empty=True)
-    assert (await jobs.counts()).completed == 1
+    workload = emq.tasks(emq.App().task(name="send")(lambda: None))
+    for middleware in ([], [one_by_one]):
+        with pytest.raises(emq.MalformedArgument, match="batch"):
+            emq.Worker(jobs, batch=workload, options=emq.WorkerOptions(middleware=middleware))

@@ -41,14 +41,20 @@ async def port_of(running: Running, what: str) -> int:
 
 
 async def next_run(running: Running) -> tuple[str, int, int]:
-    """Return the payload, attempt and process id of the next job that starts."""
+    """Return the action, attempt and process id of the next job that starts."""
     action, attempt, pid = (await running.line()).split()
     return action, int(attempt), int(pid)
 
 
+def call(action: str) -> str:
+    """Return the payload for an action. Two actions have tasks of their own, because they need other options."""
+    task = action if action in ("wait", "thread") else "perform"
+    return json.dumps({"task": task, "arguments": {"action": action}})
+
+
 async def enqueue(jobs: emq.Queue, action: str, lane: str | None = None) -> str:
     id = emq.mint("JOB")
-    await (jobs.lanes.enqueue(lane, id, action) if lane else jobs.enqueue(id, action))
+    await (jobs.lanes.enqueue(lane, id, call(action)) if lane else jobs.enqueue(id, call(action)))
     return id
 
 
@@ -59,7 +65,7 @@ async def test_a_hung_thread_fails_the_probe_and_ends_the_process_after_its_heal
     other = jobs.conn.queue(f"{jobs.name}.other")
     socket = short_folder / "s"  # the server is unavailable until this leads to it
     flags = f"--url unix://{socket} --liveness 0 --metrics 0 --grace 0 --remember 7200".split()
-    running = await work.start("letters:perform", other.name, *flags, *QUICK)
+    running = await work.start("letters:actions", other.name, *flags, *QUICK)
     port = await port_of(running, "/live")
     await running.logged("retrying")
     assert await get(port) == (200, "ok\n"), "a server outage is no reason for a restart"
@@ -91,7 +97,7 @@ async def test_a_blocked_loop_ends_the_process_and_charges_only_the_blocking_job
     work: Work, jobs: emq.Queue
 ) -> None:
     neighbour = await enqueue(jobs, "wait")
-    running = await work.start("letters:perform", "--liveness", "0", *QUICK)
+    running = await work.start("letters:actions", "--liveness", "0", *QUICK)
     port = await port_of(running, "/live")
     await next_run(running)
     blocker = await enqueue(jobs, "block")
@@ -111,7 +117,7 @@ async def test_a_supervisor_replaces_a_process_whose_interpreter_lock_is_held(
     work: Work, jobs: emq.Queue
 ) -> None:
     await enqueue(jobs, "freeze")
-    running = await work.start("letters:perform", "--processes", "1", "--liveness", "0", *QUICK)
+    running = await work.start("letters:actions", "--processes", "1", "--liveness", "0", *QUICK)
     port = await port_of(running, "/live")
     _, _, frozen_pid = await next_run(running)
 
@@ -132,7 +138,7 @@ async def test_a_supervisor_replaces_a_stuck_process_while_its_long_job_continue
     await enqueue(jobs, "wait")
     await enqueue(jobs, "thread", LANE)
     await enqueue(jobs, "behind", LANE)
-    running = await work.start("letters:perform", "--processes", "1", "--grace", "0", *QUICK)
+    running = await work.start("letters:actions", "--processes", "1", "--grace", "0", *QUICK)
     (stuck_pid,) = {(await next_run(running))[2] for _ in range(2)}
     assert "interrupt" not in await running.logged("is stuck")
 
@@ -150,10 +156,10 @@ async def test_a_supervisor_replaces_a_stuck_process_while_its_long_job_continue
 async def test_max_jobs_replaces_the_process_after_exactly_that_many_jobs(
     work: Work, jobs: emq.Queue
 ) -> None:
-    await jobs.enqueue_many([(emq.mint("JOB"), f"job{number}") for number in range(5)])
+    await jobs.enqueue_many([(emq.mint("JOB"), call(f"job{number}")) for number in range(5)])
 
     code, lines, log = await work(
-        "letters:perform", "--max-jobs", "3", "--attempts", "1", "--until-empty", "--json"
+        "letters:actions", "--max-jobs", "3", "--attempts", "1", "--until-empty", "--json"
     )
 
     actions, attempts, pids = zip(*(line.split() for line in lines[:-1]), strict=True)

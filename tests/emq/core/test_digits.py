@@ -17,7 +17,7 @@ each_non_number = pytest.mark.parametrize(
 HUGE = 10**5_000
 
 
-@emq.task
+@emq.App().task
 def count(up_to: int) -> None: ...
 
 
@@ -69,7 +69,7 @@ def test_a_bad_number_in_a_stored_field_is_skipped(digits: str) -> None:
         (lambda: ids.Minter(HUGE), EmqError),
         (lambda: to_ms(HUGE, "delay"), MalformedArgument),
         (lambda: emq.WorkerOptions(lease_ms=-HUGE), MalformedArgument),
-        (lambda: emq.task(attempts=-HUGE)(lambda: None), MalformedArgument),
+        (lambda: emq.App().task(attempts=-HUGE)(lambda: None), MalformedArgument),
         (lambda: repeats._interval_ms(HUGE), MalformedArgument),
         (lambda: count.payload(HUGE), MalformedArgument),
     ],

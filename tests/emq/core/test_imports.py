@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
+import sqlite3
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 
@@ -42,6 +45,72 @@ def test_a_producer_imports_redis_before_its_thread_could_race_the_application()
     program = "import sys, emq; emq.sync.Producer('unix:///missing').line(); print('redis' in sys.modules)"
 
     assert run(program) == "True"
+
+
+APP = """
+import emq
+
+app = emq.App(URL)
+
+@app.task(queue=QUEUE, attempts=3)
+def send(job: emq.SyncJob, to: str) -> None: ...
+"""
+PRODUCERS = {
+    "blocking": APP + "send.enqueue('Ada')",
+    "async": APP + "import asyncio; asyncio.run(send.aenqueue('Ada'))",
+    "sqlalchemy": APP
+    + """
+import sqlalchemy as sa
+
+engine, metadata = sa.create_engine(f"sqlite:///{DATABASE}"), sa.MetaData()
+app.outbox = emq.sqlalchemy.Outbox(engine, metadata)
+metadata.create_all(engine)
+with engine.begin() as connection:
+    send.using(transaction=connection).enqueue("Ada")
+""",
+    "django": """
+import django, os
+from django.conf import settings
+
+os.environ["REDIS_URL"] = URL
+settings.configure(
+    INSTALLED_APPS=["emq.django"],
+    DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": DATABASE}},
+    TASKS={"default": {"BACKEND": "emq.django.EmqBackend", "QUEUES": [QUEUE]}},
+)
+django.setup()
+if django.VERSION < (6,):
+    from django_tasks import task
+else:
+    from django.tasks import task
+
+@task(queue_name=QUEUE)
+def send(to: str) -> None: ...
+
+send.enqueue("Ada")
+""",
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("producer", PRODUCERS)
+async def test_a_program_that_only_enqueues_loads_no_module_of_the_worker(
+    valkey_url: str, jobs: emq.Queue, tmp_path: Path, producer: str
+) -> None:
+    database = tmp_path / "shop.sqlite3"
+    program = f"""
+URL, QUEUE, DATABASE = {(valkey_url, jobs.name, str(database))!r}
+{PRODUCERS[producer]}
+import sys
+print([name for name in sys.modules if name.startswith("emq.worker")])
+"""
+
+    assert run(program) == "[]"
+    if producer == "sqlalchemy":
+        with contextlib.closing(sqlite3.connect(database)) as connection:
+            assert connection.execute("SELECT count(*) FROM emq_outbox").fetchone() == (1,)
+    else:
+        assert await jobs.pending_size() == 1
 
 
 # Modules missing on Windows, and attributes missing on Windows or macOS.

@@ -164,6 +164,8 @@ def test_sentry_gets_one_event_for_each_task_that_dies(emq_server: str) -> None:
 
 @pytest.mark.thorough
 def test_emq_does_not_import_django() -> None:
-    code = "import sys, emq; emq.tasks(emq.task(lambda: 1)); print({'django', 'asgiref'} & set(sys.modules))"
+    code = (
+        "import sys, emq; emq.tasks(emq.App().task(lambda: 1)); print({'django', 'asgiref'} & {*sys.modules})"
+    )
 
     assert python("-c", code) == "set()\n"

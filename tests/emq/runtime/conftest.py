@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import threading
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterator
 
 import pytest
 
@@ -31,6 +31,14 @@ async def direct_jobs(valkey_url: str, queue: str) -> AsyncIterator[emq.Queue]:
     await load_scripts(valkey_url)
     async with await emq.connect(valkey_url) as conn:
         yield emq.Queue(conn, queue)
+
+
+@pytest.fixture
+def app(valkey_url: str) -> Iterator[emq.App]:
+    """An app without tasks on the shared Valkey. Give its tasks the test's queue."""
+    app = emq.App(valkey_url)
+    yield app
+    app._producer.close()
 
 
 @pytest.fixture

@@ -43,7 +43,7 @@ async def test_dispatcher_frees_capacity_when_leases_expire_before_dispatch():
         raise AssertionError("nothing may be worked on")
 
     options = emq.WorkerOptions(concurrency=1)
-    records, policies = LocalRecords(None, None), Policies(options, work, Workload())
+    records, policies = LocalRecords(None, None), Policies(options, Workload())
     dispatcher = Dispatcher(
         work, 10, _ExpiredKeeper(), None, None, _IdleCompleter(), options, records, policies
     )

@@ -175,9 +175,9 @@ app = emq.App()
 @app.task(queue="later")
 def follow_up() -> None: ...
 
-def work(job: emq.HeldJob) -> None:
+def work(job: emq.SyncJob) -> None:
     time.sleep(0.02)
-    emq.from_thread(job.progress("half"))
+    job.progress("half")
     follow_up.enqueue()
     follow_up.queue.enqueue_many([follow_up.job()] * 300)
 

@@ -157,13 +157,17 @@ async def test_a_plain_payload_does_not_name_a_span() -> None:
     ]
 
 
-@emq.task(attempts=1)
-def charge(order: int) -> None:
-    raise ConnectionError
+@pytest.fixture
+def charge(app: emq.App, queue: str) -> emq.AppTask:
+    @app.task(queue=queue, attempts=1)
+    def charge(order: int) -> None:
+        raise ConnectionError
+
+    return charge
 
 
 @pytest.mark.parametrize("middleware", [[trace_jobs], []])
-async def test_an_enveloped_task_keeps_its_options(jobs: emq.Queue, middleware) -> None:
+async def test_an_enveloped_task_keeps_its_options(jobs: emq.Queue, charge: emq.AppTask, middleware) -> None:
     with trace.get_tracer("web").start_as_current_span("request"):
         await jobs.enqueue(id := emq.mint("JOB"), enveloped(enveloped(charge.payload(7))))
     options = WorkerOptions(middleware=middleware, backoff=fixed(0))
@@ -174,16 +178,15 @@ async def test_an_enveloped_task_keeps_its_options(jobs: emq.Queue, middleware) 
     assert (await jobs.dead_letters.peek(id)).reason == "ConnectionError"
 
 
-async def test_a_task_carries_the_trace_in_a_payload_that_any_worker_can_read(jobs: emq.Queue) -> None:
-    with (
-        emq.sync.Producer(jobs.conn.url) as producer,
-        trace.get_tracer("web").start_as_current_span("request") as request,
-    ):
-        await charge.enqueue(jobs, 1)
-        charge.using(lane=emq.group("USR", 7)).enqueue(producer.queue(jobs.name), order=2)
+async def test_a_task_carries_the_trace_in_a_payload_that_any_worker_can_read(
+    jobs: emq.Queue, charge: emq.AppTask
+) -> None:
+    with trace.get_tracer("web").start_as_current_span("request") as request:
+        await charge.aenqueue(1)
+        charge.using(lane=emq.group("USR", 7)).enqueue(order=2)
         await jobs.enqueue_many([traced_job := charge.job(3)])
         repeated_payload = charge.payload(3)
-    await charge.enqueue(jobs, 4)
+    await charge.aenqueue(4)
 
     await run_until_empty(jobs, emq.tasks(charge), options=WorkerOptions(middleware=[trace_jobs]))
 

@@ -54,17 +54,12 @@ async def test_a_heartbeat_does_not_quote_a_plain_payload(jobs, monkeypatch):
     assert row.running[0].task == NO_TASK
 
 
-async def test_calls_keep_their_names_behind_a_wrapper(jobs):
-    divide = emq.task(name="divide", attempts=1)(lambda by: 1 // by)
-    handler = emq.tasks(divide)
-
-    async def wrapper(job: emq.HeldJob) -> object:
-        return await handler(job)
-
+async def test_calls_keep_their_names_with_a_trace_or_further_fields(jobs):
+    divide = emq.App().task(name="divide", attempts=1)(lambda by: 1 // by)
     by_hand = json.dumps({"task": "divide", "origin": "shop", "arguments": {"by": 1}})
     payloads = [divide.payload(0), "emq:trace {}\n" + divide.payload(1), by_hand]
     await jobs.enqueue_many((emq.mint("JOB"), payload) for payload in payloads)
 
-    await (worker := emq.Worker(jobs, wrapper)).run(until_empty=True)
+    await (worker := emq.Worker(jobs, emq.tasks(divide))).run(until_empty=True)
 
     assert (worker.stats.task_runs, worker.stats.task_failures) == ({"divide": 3}, {"divide": 1})

@@ -14,10 +14,10 @@ from emq.errors import LeaseLost
 from emq.testing import held_job, run_until_empty
 
 
-@emq.task
-def report(job: emq.HeldJob, pages: int) -> str:
+@emq.App().task
+def report(job: emq.SyncJob, pages: int) -> str:
     for page in range(pages):
-        emq.from_thread(job.progress(page + 1))
+        job.progress(page + 1)
     return threading.current_thread().name
 
 
@@ -80,7 +80,7 @@ async def test_skip_delays_gives_up_on_a_job_that_always_postpones_itself(emq_co
 
 
 async def test_run_until_empty_writes_no_heartbeat(jobs: emq.Queue, keys) -> None:
-    await report.enqueue(jobs, 1)
+    await jobs.enqueue(*report.job(1))
 
     await run_until_empty(jobs, emq.tasks(report))
 
@@ -102,7 +102,7 @@ async def test_a_held_job_can_have_state_and_a_queue(emq_conn: emq.Connector) ->
     job = held_job(state="pool", source=mail)
 
     assert (job.state, job.source, job.queue) == ("pool", mail, "mail")
-    with pytest.raises(emq.EmqError, match="source=queue"):
+    with pytest.raises(emq.EmqError, match="source="):
         _ = held_job().source
 
 
@@ -128,22 +128,23 @@ def production_queue(valkey_url: str, queue: str):
     """An application's queue, which has one job and is connected before the test starts."""
     with emq.sync.Producer(valkey_url) as producer:
         mail = producer.queue(queue)
-        report.enqueue(mail, 1)
+        mail.enqueue(*report.job(1))
         yield mail
         counts = mail.counts()
         assert (counts.pending, counts.completed) == (1, 0)
 
 
 def test_emq_worker_redirects_an_existing_producer_for_one_test(production_queue, emq_worker) -> None:
-    @emq.task
+    @emq.App().task
     async def order_report() -> None:
-        report.using(delay=timedelta(days=1)).enqueue(production_queue, 1)
+        production_queue.enqueue_in(*report.job(1), timedelta(days=1))
 
     assert production_queue.counts().pending == 0
-    handle = order_report.enqueue(production_queue)
+    id, payload = order_report.job()
+    production_queue.enqueue(id, payload)
 
     assert emq_worker(production_queue, emq.tasks(order_report, report), skip_delays=True).completed == 2
-    assert handle.status() == "completed"
+    assert production_queue.status(id) == "completed"
 
 
 async def test_emq_worker_redirects_new_connections(
@@ -151,6 +152,6 @@ async def test_emq_worker_redirects_new_connections(
 ) -> None:
     async with emq.connect(valkey_url, wire=6) as conn:
         assert conn.url == emq_server
-        await report.enqueue(conn.queue(queue), 1)
+        await conn.queue(queue).enqueue(*report.job(1))
 
     assert emq_worker(queue, emq.tasks(report)).completed == 1

@@ -16,8 +16,10 @@ from tests.support.log_events import records
 from tests.support.proxy import FaultProxy
 from tests.support.waiting import running, until
 
+app = emq.App()
 
-@emq.task(attempts=2)
+
+@app.task(attempts=2)
 async def send(how: str) -> None:
     if how == "dead":
         raise emq.Dead("no address")
@@ -26,12 +28,12 @@ async def send(how: str) -> None:
     raise ValueError("jam")
 
 
-@emq.task(attempts=1, timeout=0.01)
+@app.task(attempts=1, timeout=0.01)
 async def hang() -> None:
     await asyncio.Event().wait()
 
 
-@emq.task(attempts=1)
+@app.task(attempts=1)
 async def charge() -> None:
     await asyncio.Event().wait()
 
@@ -107,8 +109,12 @@ async def test_ancestors_of_a_failed_child(make: Maker, where: str, caplog: pyte
     await assert_logged(make.jobs, tasks | ({child[0]: "task send"} if where == "same queue" else {}), caplog)
 
 
-@pytest.mark.parametrize("task", [emq.task(attempts=1)(give_up), give_up_in_child], ids=["thread", "process"])
-async def test_cause_of_an_outcome(jobs: emq.Queue, task: emq.Task, caplog: pytest.LogCaptureFixture) -> None:
+@pytest.mark.parametrize(
+    "task", [emq.App().task(attempts=1)(give_up), give_up_in_child], ids=["thread", "process"]
+)
+async def test_cause_of_an_outcome(
+    jobs: emq.Queue, task: emq.AppTask, caplog: pytest.LogCaptureFixture
+) -> None:
     cause = "ConnectionError: no route"
     reasons = {
         "chained": f"asked to try again: {cause}",

@@ -14,8 +14,8 @@ pytestmark = pytest.mark.skipif(sys.version_info < (3, 12), reason="eager tasks 
 
 
 @pytest.mark.parametrize("attempts", [1, 3])
-async def test_jobs_record_their_work_and_complete(jobs: emq.Queue, attempts: int) -> None:
-    @emq.task(attempts=attempts, name="double")
+async def test_jobs_record_their_work_and_complete(app: emq.App, jobs: emq.Queue, attempts: int) -> None:
+    @app.task(queue=jobs.name, attempts=attempts, name="double")
     async def double(job: emq.HeldJob, number: int) -> int:
         await job.progress("half")
         await job.log("a line")
@@ -24,7 +24,7 @@ async def test_jobs_record_their_work_and_complete(jobs: emq.Queue, attempts: in
 
     asyncio.get_running_loop().set_task_factory(asyncio.eager_task_factory)
     try:
-        handles = [await double.enqueue(jobs, number) for number in range(40)]
+        handles = [await double.aenqueue(number) for number in range(40)]
         async with running(emq.Worker(jobs, emq.tasks(double))):
             results = await asyncio.gather(*(handle.result(timeout=30) for handle in handles))
     finally:

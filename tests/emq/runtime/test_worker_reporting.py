@@ -71,7 +71,7 @@ def fail_twenty_times():
     raise ValueError
 
 @sign_in.app.task(queue=sys.argv[2], backoff=0)
-def recover(job: emq.HeldJob):
+def recover(job: emq.SyncJob):
     assert job.attempt == 3
 
 for each in (sign_in, sign_in_async, fail, fail_as_cleo, postpone, hang, log_and_fail, fail_twenty_times, recover):
@@ -104,8 +104,8 @@ async def test_a_failure_is_logged_although_existing_loggers_were_disabled(
     jobs: emq.Queue, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(logging.getLogger("emq.worker"), "disabled", True)  # as dictConfig does
-    fail = emq.task(attempts=1, name="fail")(lambda: 1 / 0)
-    await fail.enqueue(jobs)
+    fail = emq.App().task(attempts=1, name="fail")(lambda: 1 / 0)
+    await jobs.enqueue(*fail.job())
 
     await run_until_empty(jobs, emq.tasks(fail))
 
@@ -114,11 +114,11 @@ async def test_a_failure_is_logged_although_existing_loggers_were_disabled(
 
 
 async def test_a_task_that_raises_keyboard_interrupt_fails_alone(jobs: emq.Queue) -> None:
-    @emq.task(attempts=1)
+    @emq.App().task(attempts=1)
     def in_thread() -> None:
         raise KeyboardInterrupt
 
-    @emq.task(attempts=1)
+    @emq.App().task(attempts=1)
     async def on_loop(interrupt: bool) -> None:
         await asyncio.sleep(0 if interrupt else 0.02)
         if interrupt:

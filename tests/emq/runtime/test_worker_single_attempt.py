@@ -15,7 +15,7 @@ from emq.keys import Keyspace
 from emq.scripts import script
 from emq.worker.options import JobPolicy
 from emq.worker.slots import start_with
-from emq.worker.workload import ATTRIBUTE, Workload
+from emq.worker.workload import Workload
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, find_inconsistencies
 from tests.emq.runtime.conftest import enqueued, expire_lease
@@ -29,12 +29,8 @@ ONCE = emq.WorkerOptions(max_attempts=1)
 class Recorder:
     """A handler that records the ids of its jobs."""
 
-    def __init__(self, policy: JobPolicy | None = None) -> None:
+    def __init__(self) -> None:
         self.calls: list[str] = []
-        self._policy = policy
-
-    def job_policy(self, claim: emq.Claim) -> JobPolicy | None:
-        return self._policy
 
     async def __call__(self, job: emq.HeldJob) -> None:
         self.calls.append(job.id)
@@ -42,8 +38,9 @@ class Recorder:
 
 async def calls_of(jobs: emq.Queue, options: emq.WorkerOptions = ONCE, **policy: int) -> list[str]:
     """Run a worker until the queue is empty, and return the ids that its handler received."""
-    handler = Recorder(JobPolicy(**policy))
-    await emq.Worker(jobs, handler, options=options).run(until_empty=True)
+    handler = Recorder()
+    workload = Workload(run=handler, policy_for=lambda _: JobPolicy(**policy))
+    await emq.Worker(jobs, workload, options=options).run(until_empty=True)
     return handler.calls
 
 
@@ -226,17 +223,13 @@ async def test_every_job_runs_once_after_a_lost_reply(
     assert set(await direct_jobs.admin.states(ids)) == {"completed"}
 
 
-@pytest.mark.parametrize("is_wrapped", [False, True])
-async def test_the_mark_is_on_the_server_before_the_task_is_called(make: Maker, is_wrapped: bool) -> None:
-    @emq.task(attempts=1)
+async def test_the_mark_is_on_the_server_before_the_task_is_called(app: emq.App, make: Maker) -> None:
+    @app.task(queue=make.jobs.name, attempts=1)
     async def read_mark(job: emq.HeldJob) -> int:
         return int(await make.field(job.id, "started"))
 
-    async def wrapper(job: emq.HeldJob) -> object:  # hides the task's attempts from the claim
-        return await handler(job)
-
-    handler, handle = emq.tasks(read_mark), await read_mark.enqueue(make.jobs)
-    await emq.Worker(make.jobs, wrapper if is_wrapped else handler).run(until_empty=True)
+    handle = await read_mark.aenqueue()
+    await emq.Worker(make.jobs, emq.tasks(app)).run(until_empty=True)
 
     assert await handle.result() == 1
 
@@ -306,7 +299,7 @@ class MarksItself(Recorder):
     def __init__(self, first_checkpoint) -> None:
         super().__init__()
         self._first_checkpoint = first_checkpoint
-        setattr(self, ATTRIBUTE, Workload(marks_start=True))
+        self.workload = Workload(run=self, marks_start=True)
 
     async def __call__(self, job: emq.HeldJob) -> None:
         await start_with(self._first_checkpoint(job))
@@ -327,7 +320,7 @@ async def test_a_first_checkpoint_replaces_the_mark_unless_it_fails(
     await jobs.enqueue(emq.mint("JOB"), "")
     handler = MarksItself(first_checkpoint)
 
-    await emq.Worker(jobs, handler, options=ONCE).run(until_empty=True)
+    await emq.Worker(jobs, handler.workload, options=ONCE).run(until_empty=True)
 
     assert handler.calls == [b"1"]
 
@@ -342,7 +335,7 @@ async def test_a_job_that_waits_for_its_first_checkpoint_outlasts_its_timeout_an
 
     await jobs.enqueue(id := emq.mint("JOB"), "")
     worker = emq.Worker(
-        jobs, MarksItself(first_checkpoint), options=emq.WorkerOptions(max_attempts=1, timeout_ms=10)
+        jobs, MarksItself(first_checkpoint).workload, options=emq.WorkerOptions(max_attempts=1, timeout_ms=10)
     )
 
     await asyncio.wait_for(worker.run(), 60)

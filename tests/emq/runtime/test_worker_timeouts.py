@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import threading
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
@@ -14,13 +14,12 @@ import emq
 from emq import HeldJob
 from emq.backoff import fixed
 from emq.queue.dead_letters import DeadLetters
-from emq.worker.options import JobPolicy, WorkerOptions
-from emq.worker.slots import apply_policy
+from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
-from tests.emq.runtime.conftest import enqueued, steal
+from tests.emq.runtime.conftest import TIMEOUT_MS, enqueued, steal
 from tests.emq.runtime.working import WorkerProcess
 from tests.support.log_events import records
-from tests.support.steps import block_for, extend_now
+from tests.support.steps import age_calls, block_for, extend_now
 from tests.support.waiting import running, until
 
 
@@ -53,31 +52,23 @@ async def test_hung_handler_is_cancelled_and_its_job_retried(
 
 
 async def test_warnings_name_the_task_and_show_where_its_thread_waits(
-    conn: emq.Connector, queue: str, caplog: pytest.LogCaptureFixture
+    app: emq.App, conn: emq.Connector, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     entered, release = threading.Event(), threading.Event()
 
-    @emq.task(name="export")
-    def export(job: HeldJob) -> None:
+    @app.task(name="export", queue=queue)
+    def export(job: emq.SyncJob) -> None:
         if job.attempt == 1:
             raise OSError("disk full")
         entered.set()
         release.wait()
 
-    async def time_out_once_entered(
-        job: HeldJob, call_next: Callable[[HeldJob], Awaitable[object]]
-    ) -> object:
-        if job.attempt == 1:
-            return await call_next(job)
-        call = asyncio.ensure_future(call_next(job))
-        await until(entered.is_set)
-        await apply_policy(job, JobPolicy(timeout_ms=1))
-        return await call
-
-    handle = await export.enqueue(conn.queue(queue))
-    options = WorkerOptions(max_attempts=2, backoff=fixed(0), middleware=[time_out_once_entered])
-    async with running(Worker(conn.queue(queue), emq.tasks(export), options=options)):
+    handle = await export.aenqueue()
+    options = WorkerOptions(max_attempts=2, backoff=fixed(0), timeout_ms=TIMEOUT_MS)
+    async with running(Worker(conn.queue(queue), emq.tasks(export), options=options)) as worker:
         try:
+            await until(entered.is_set)
+            age_calls(worker, TIMEOUT_MS / 1_000)
             await until(lambda: bool(records(caplog, "emq.worker.timeout")))
         finally:
             release.set()

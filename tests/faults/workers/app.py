@@ -1,4 +1,7 @@
-"""The handler that the workers run. A payload is ``KIND SECONDS SERIAL PADDING``, or a task call with that body."""
+"""The handler that the workers run. A payload is ``KIND SECONDS SERIAL PADDING``, or a task call with that body.
+
+The previous release imports this module too. What only the current release can import is in `workload.py`.
+"""
 
 from __future__ import annotations
 
@@ -7,13 +10,10 @@ import ctypes
 import os
 import time
 from enum import StrEnum
-from functools import cached_property
 
 import emq
 from emq.support.clock import now
-from emq.worker.handlers import EachHandler
-from emq.worker.options import JobPolicy
-from tests.faults.workers import hooks, releases
+from tests.faults.workers import hooks
 from tests.faults.workers.journal import Run, is_first_time, record
 
 LEASE_VARIABLE = "EMQ_TEST_LEASE_S"
@@ -43,60 +43,43 @@ STUCK = {Kind.HUNG_THREAD, Kind.BLOCKED_LOOP, Kind.HELD_LOCK}
 DOOMED = {Kind.FAILING, Kind.HANGING, Kind.CRASHING}
 
 
-class Handler:
-    @cached_property
-    def _release(self) -> int:
-        return int(os.environ[releases.VARIABLE])
+async def handler(job: emq.HeldJob) -> None:
+    """Run a raw payload or a marked call. This is enough for a healthy load, whose jobs need no options."""
+    await run_body(job, hooks.unwrap(job.payload).decode())
 
-    @cached_property
-    def _tasks(self) -> EachHandler:
-        return releases.handler(self._release, self._run)
 
-    def job_policy(self, claim: emq.Claim) -> JobPolicy | None:
-        if (body := hooks.unwrap(claim.payload)).startswith(b"{"):
-            if releases.needed_for(claim.payload) > self._release:
-                os.write(2, f"{TOO_OLD}\n".encode())
-            return self._tasks.job_policy(claim)
-        # Healthy jobs have no timeout, because a loaded machine could exceed any.
-        kind = body[:20].split()[0].decode()
-        times_out = kind == Kind.HANGING or (kind == Kind.HUNG_THREAD and claim.attempt == 1)
-        return JobPolicy(timeout_ms=100) if times_out else None
-
-    async def __call__(self, job: emq.HeldJob) -> object:
-        body = hooks.unwrap(job.payload)
-        return await (self._tasks(job) if body.startswith(b"{") else self._run(job, body.decode()))
-
-    async def _run(self, job: emq.HeldJob, body: str) -> None:
-        cancelled, started_at = job.lease.cancelled, now()
-        kind, seconds, serial, padding = body.split(" ")
-        run = Run(
-            id=job.id,
-            token=job.token,
-            attempt=job.attempt,
-            serial=int(serial),
-            queue=job.queue,
-            pid=os.getpid(),
-            started_at=started_at,
-            confirmed_at=job.lease.until - float(os.environ[LEASE_VARIABLE]),
-            held_at_start=job.lease.held,
-            cancelled_at_start=cancelled,
-            service=os.environ[SERVICE_VARIABLE],
-            padding=len(padding),
-        )
+async def run_body(job: emq.HeldJob, body: str) -> None:
+    """Do what a body says, and record the run in the journal."""
+    cancelled, started_at = job.lease.cancelled, now()
+    kind, seconds, serial, padding = body.split(" ")
+    run = Run(
+        id=job.id,
+        token=job.token,
+        attempt=job.attempt,
+        serial=int(serial),
+        queue=job.queue,
+        pid=os.getpid(),
+        started_at=started_at,
+        confirmed_at=job.lease.until - float(os.environ[LEASE_VARIABLE]),
+        held_at_start=job.lease.held,
+        cancelled_at_start=cancelled,
+        service=os.environ[SERVICE_VARIABLE],
+        padding=len(padding),
+    )
+    record(run)
+    run.outcome = "interrupted"
+    try:
+        await _perform(job, Kind(kind), float(seconds))
+        run.outcome = "done"
+    except emq.Again:
+        run.outcome = "failed"
+        raise
+    except emq.Later:
+        run.outcome = "postponed"
+        raise
+    finally:
+        run.ended_at, run.held_at_end = now(), job.lease.held
         record(run)
-        run.outcome = "interrupted"
-        try:
-            await _perform(job, Kind(kind), float(seconds))
-            run.outcome = "done"
-        except emq.Again:
-            run.outcome = "failed"
-            raise
-        except emq.Later:
-            run.outcome = "postponed"
-            raise
-        finally:
-            run.ended_at, run.held_at_end = now(), job.lease.held
-            record(run)
 
 
 async def _perform(job: emq.HeldJob, kind: Kind, seconds: float) -> None:
@@ -124,10 +107,3 @@ async def _perform(job: emq.HeldJob, kind: Kind, seconds: float) -> None:
         case Kind.HELD_LOCK if is_first_time(job.id):
             while True:  # a signal ends one sleep
                 ctypes.PyDLL(None).sleep(3_600)
-
-
-handler = Handler()
-
-if os.environ.get(HOOKS_VARIABLE):
-    app = hooks.app_of(os.environ[HOOKS_VARIABLE].split())
-    hooks.crash_while_enqueueing(CRASH_CODE)

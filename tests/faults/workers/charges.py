@@ -6,6 +6,8 @@ from pathlib import Path
 
 import emq
 
+app = emq.App()
+
 
 def _is_first(ledger: Path, name: str) -> bool:
     first = name not in ledger.read_text().split()
@@ -14,28 +16,28 @@ def _is_first(ledger: Path, name: str) -> bool:
     return first
 
 
-@emq.task(attempts=1)
+@app.task(attempts=1)
 async def on_loop(ledger: Path) -> None:
     if _is_first(ledger, "loop"):
         await asyncio.Event().wait()
 
 
-@emq.task(attempts=1)
-def in_thread(job: emq.HeldJob, ledger: Path) -> None:
+@app.task(attempts=1)
+def in_thread(job: emq.SyncJob, ledger: Path) -> None:
     if _is_first(ledger, "thread"):
         while job.lease.held:
             time.sleep(0.01)
 
 
-@emq.task(attempts=1, process=True)
+@app.task(attempts=1, process=True)
 def in_process(ledger: Path) -> None:
     if _is_first(ledger, "process"):
         time.sleep(600)
 
 
-@emq.task(attempts=1)
+@app.task(attempts=1)
 async def quick(ledger: Path, name: str) -> None:
     _is_first(ledger, name)
 
 
-handler = emq.tasks(on_loop, in_thread, in_process, quick)
+handler = emq.tasks(app)

@@ -38,7 +38,7 @@ class Service:
     If the command has ``--liveness``, it is killed when it does not answer a probe.
 
     Args:
-        source: the folder from which it imports emq.
+        source: the folder from which it imports emq. Another release gets the raw handler, so it needs a healthy load.
 
     Attributes:
         stops, kills: the number of graceful shutdowns, and of SIGKILLs.
@@ -74,6 +74,7 @@ class Service:
             "PYTHONPATH": str(ROOT),
         }
         self._source = source
+        self._target = "workload:workload" if source.samefile(ROOT) else "app:handler"
         self._log = log
         self._rng = rng
         # A supervisor exits with 1 if a process crashes during the shutdown.
@@ -109,7 +110,7 @@ class Service:
     async def _run_once(self) -> None:
         grace, prefetch = self._rng.choice(["0", "0.1", "7"]), self._rng.choice(["0", "5", "400", "400"])
         self._process = process = await asyncio.create_subprocess_exec(
-            *(sys.executable, "-m", "emq", "work", "tests.faults.workers.app:handler", *self._arguments),
+            *(sys.executable, "-m", "emq", "work", f"tests.faults.workers.{self._target}", *self._arguments),
             *("--grace", grace, "--prefetch", prefetch),
             cwd=self._source,
             env={**self._environment, releases.VARIABLE: str(self.release)},

@@ -30,14 +30,6 @@ def payload(queue: str, body: str) -> str:
     )
 
 
-def app_of(queues: list[str]) -> emq.App:
-    """Return an app with a task in each queue. Without one in its process, a raw handler's worker delivers no hook."""
-    app = emq.App()
-    for queue in queues:
-        app.task(name=queue, queue=queue)(lambda: None)
-    return app
-
-
 def unwrap(job_payload: bytes) -> bytes:
     """Return the body of a marked call. Return any other payload unchanged."""
     is_marked = job_payload.startswith(_PREFIX)

@@ -9,7 +9,7 @@ import json
 from collections.abc import Awaitable, Callable
 
 import emq
-from emq.worker.handlers import EachHandler
+from emq.worker.workload import Workload
 
 VARIABLE = "EMQ_TEST_RELEASE"
 LAST = 12
@@ -26,8 +26,8 @@ def needed_for(call: bytes) -> int:
     return int(json.loads(call)["task"].rpartition("_")[2])
 
 
-def handler(release: int, perform: Callable[[emq.HeldJob, str], Awaitable[None]]) -> EachHandler:
-    """Return the handler of a release. Its tasks pass their job and body to ``perform``."""
+def workload(release: int, perform: Callable[[emq.HeldJob, str], Awaitable[None]]) -> Workload:
+    """Return the tasks of a release. They pass their job and body to ``perform``."""
 
     async def plain(job: emq.HeldJob, body: str) -> None:
         await perform(job, body)
@@ -37,4 +37,7 @@ def handler(release: int, perform: Callable[[emq.HeldJob, str], Awaitable[None]]
 
     functions = {f"added_{number}": plain for number in range(release + 1)}
     functions |= {f"changed_{number}": extended if number <= release else plain for number in range(LAST + 1)}
-    return emq.tasks(*(emq.task(function, name=name, attempts=1) for name, function in functions.items()))
+    app = emq.App()
+    for name, function in functions.items():
+        app.task(name=name, attempts=1)(function)
+    return emq.tasks(app)

@@ -43,7 +43,7 @@ async def test_a_task_with_one_attempt_is_never_called_twice(
         )
         cleanup.push_async_callback(_kill, worker)
         await until(lambda: len(ledger.read_text().split()) == 3)
-        await charges.quick.enqueue(jobs, ledger, "waiting")
+        await jobs.enqueue(*charges.quick.job(ledger, "waiting"))
 
         if fault == "kill":
             await _kill(worker)

@@ -40,6 +40,8 @@ settings.configure(
 )
 django.setup()
 
+app = emq.App()
+
 
 def backend_pids() -> dict[str, int]:
     pids = {}
@@ -49,18 +51,18 @@ def backend_pids() -> dict[str, int]:
     return pids
 
 
-@emq.task(attempts=1)
+@app.task(attempts=1)
 async def on_loop() -> dict[str, int]:
     return await sync_to_async(backend_pids)()
 
 
-@emq.task(attempts=1)
+@app.task(attempts=1)
 def leave_a_transaction_open() -> None:
     transaction.atomic("persistent").__enter__()
 
 
-in_thread = emq.task(name="in_thread", attempts=1)(backend_pids)
-in_process = emq.task(name="in_process", attempts=1, process=True)(backend_pids)
+in_thread = app.task(name="in_thread", attempts=1)(backend_pids)
+in_process = app.task(name="in_process", attempts=1, process=True)(backend_pids)
 
 
 def drop_connections() -> None:
@@ -79,7 +81,9 @@ async def main(queue_name: str) -> None:
         running = asyncio.create_task(worker.run())
 
         async def run(*tasks):
-            return {task.name: await (await task.enqueue(queue)).result(100) for task in tasks}
+            return {
+                task.name: await (await task.using(queue=queue_name).aenqueue()).result(100) for task in tasks
+            }
 
         rounds = [await run(*users), await run(*users)]
         await run(leave_a_transaction_open)
