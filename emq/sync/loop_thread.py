@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import atexit
 import concurrent.futures
+import concurrent.futures.thread  # connecting needs it, and it cannot be imported once an atexit handler is running
 import contextlib
 import os
 import socket
