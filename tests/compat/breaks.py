@@ -41,4 +41,30 @@ BREAKS: list[Break] = [
     Break(GAME, "`lib/codemojex` under your `PREFIX` is a folder"),
     Break(GAME, "`play --secret` with emojis from a larger keyboard"),
     Break(GAME, "use these names from early releases, replace them"),
+    Break(
+        EMQ,
+        "`@emq.task`, `emq.Task`",
+        edits=(
+            Edit(
+                "docs/emq/low-level.md",
+                {
+                    "@emq.task\n": 'app = emq.App("redis://127.0.0.1:6379")\n\n@app.task(queue="mail")\n',
+                    'invite.enqueue(mail, "Ada")': 'invite.aenqueue("Ada")',
+                },
+                error="decorate the function with @app.task",
+            ),
+        ),
+    ),
+    Break(EMQ, "`await task.run(job, arguments)`"),
+    Break(EMQ, "`emq.HeldJob` in a `def` task"),
+    Break(EMQ, "`emq.from_thread(job.source.enqueue(...))`"),
+    Break(EMQ, "`emq.from_thread` with another coroutine"),
+    Break(EMQ, "A function that wraps or calls `emq.tasks(...)`"),
+    Break(EMQ, "A worker's middleware that decodes the whole payload"),
+    Break(EMQ, "`queue.enqueue(payload, key=...)`"),
+    Break(EMQ, "`emq.Worker(conn, name, each=handler)`"),
+    Break(EMQ, "`emq.queue.metrics`, `of_queue(conn, name)`"),
+    Break(EMQ, "`emq.Jobs`, `emq.Kind`, `queue.queue`"),
+    Break(EMQ, "`emq.lease_node`, `emq.NodeLease`"),
+    Break(EMQ, "An import from a module that the manual does not show"),
 ]

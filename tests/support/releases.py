@@ -1,4 +1,4 @@
-"""The releases that tests run side by side. ``make previous-release`` runs this module to unpack the earlier ones."""
+"""The releases that tests run side by side. ``make previous-release`` runs this module to unpack the previous one."""
 
 from __future__ import annotations
 
@@ -36,7 +36,6 @@ class Release:
 NEW = Release("new", emq.__version__, ROOT.resolve())
 _UNPACKED = NEW.root / "build" / "previous-release"  # each folder in it is named after its commit
 OLD = Release("old", PREVIOUS_VERSION, _UNPACKED / PREVIOUS_COMMIT)
-VERSION_0_9 = Release("0.9.0", "0.9.0", _UNPACKED / "1fb591dd")
 
 
 def git(*words: str | Path, cwd: Path = ROOT) -> str:
@@ -103,8 +102,7 @@ def _missing_pins(release: Release) -> list[str]:
 
 
 if __name__ == "__main__":
-    for earlier in (OLD, VERSION_0_9):
-        if has_history(earlier):
-            prepare(earlier)
-        elif reason := unavailable(earlier):
-            print(f"The tests of mixed versions cannot run: {reason}.", file=sys.stderr)
+    if has_history(OLD):
+        prepare(OLD)
+    elif reason := unavailable(OLD):
+        print(f"The tests of mixed versions cannot run: {reason}.", file=sys.stderr)
