@@ -260,9 +260,10 @@ _ADVICE = {
 if not TYPE_CHECKING:  # hide `__getattr__`, or type checkers would accept any name imported from emq
 
     def __getattr__(name: str) -> object:
+        if name in _ADVICE:  # the empty name stops Python from suggesting a similar one
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}; {_ADVICE[name]}", name="")
         if name not in _LAZY_IMPORTS:
-            advice = f"; {_ADVICE[name]}" if name in _ADVICE else ""
-            raise AttributeError(f"module {__name__!r} has no attribute {name!r}{advice}")
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
         module = import_module(f".{_LAZY_IMPORTS[name]}", __name__)
         return globals().setdefault(name, getattr(module, name, module))
 
