@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import decimal
 import itertools
 import sys
 import threading
@@ -17,7 +18,7 @@ import time
 import traceback
 from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import Executor
-from contextvars import ContextVar
+from contextvars import ContextVar, copy_context
 from functools import partial
 from typing import Any, cast
 
@@ -82,7 +83,12 @@ class Slot:
         return "".join(lines)
 
 
-def _run_in_slot(slot: Slot, function: Callable[..., Any], *args: Any) -> Any:
+def _run_in_slot(
+    slot: Slot, decimal_context: decimal.Context, function: Callable[..., Any], *args: Any
+) -> Any:
+    # Unlike `to_thread`, `run_in_executor` passes on no context variables. Without this, the function would get the
+    # decimal context that an earlier job left in this thread.
+    decimal.setcontext(decimal_context)
     _slot_by_thread_id[threading.get_ident()] = slot
     try:
         return function(*args)
@@ -138,11 +144,15 @@ class SlotPool:
         queue: the name of the worker's queue.
         size: the worker's concurrency.
         on_free: called when a slot becomes free.
+
+    Attributes:
+        decimal_context: the decimal context as the worker's startup left it. Each handler call gets a copy.
     """
 
     def __init__(self, queue: str, size: int, on_free: Callable[[], None]) -> None:
         self.queue = queue
         self.size = size
+        self.decimal_context: decimal.Context = decimal.Context()
         self._on_free = on_free
         self._occupied_slots: set[Slot] = set()
         self._threads = JobThreads(size)
@@ -166,14 +176,19 @@ class SlotPool:
 
     def submit(self, slot: Slot, function: Callable[..., Any], *args: Any) -> asyncio.Future[Any]:
         """Run a function in a thread. ``slot`` stays occupied at least until the function has ended."""
-        call, on_end = partial(_run_in_slot, slot, function, *args), partial(self._on_thread_done, slot)
-        future = self._threads.submit(call, on_end, is_extra=slot.threads > 0)
+        call = partial(_run_in_slot, slot, decimal.getcontext(), function, *args)
+        future = self._threads.submit(call, partial(self._on_thread_done, slot), is_extra=slot.threads > 0)
         slot.threads += 1
         return future
 
     @contextlib.contextmanager
     def serving(self) -> Iterator[None]:
-        """Route handlers' ``run_in_executor`` calls to this pool. Exiting the block does not wait for the threads."""
+        """Record the decimal context, and route handlers' ``run_in_executor`` calls to this pool.
+
+        Enter the block after the lifespan has started. Exiting it does not wait for the threads.
+        """
+        # `getcontext` creates a context if there is none, which the caller's later tasks would then share.
+        self.decimal_context = copy_context().run(decimal.getcontext).copy()
         try:
             with _ExecutorRouter.installed(asyncio.get_running_loop()):
                 yield

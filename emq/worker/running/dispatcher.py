@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import decimal
 import logging
 import math
 import time
@@ -46,6 +47,11 @@ MAX_WAIT_S = 0.2
 SLOW_CLAIM_S = 0.8
 """A claimed job may normally wait `MAX_WAIT_S` to start. If the claim request took longer than `SLOW_CLAIM_S`, the
 excess is deducted from that time, because the job may have been cancelled while the reply was delayed.
+"""
+
+_OWN_VARIABLE_COUNT = 1 + decimal.HAVE_CONTEXTVAR
+"""The worker sets these context variables for every handler call: the current slot and the decimal context. If a call
+ends with no others, it has left nothing behind for the next call.
 """
 
 log: logging.Logger = logging.getLogger("emq.worker")
@@ -290,8 +296,11 @@ class Dispatcher:
         """
         self._starting_slots.discard(slot)
         slot.enter()
-        context, workload = copy_context(), self._policies.workload
+        workload = self._policies.workload
         while (call := self._start_next(slot)) is not None:
+            # A decimal context is changed in place, so a copy of the context variables does not isolate it.
+            decimal.setcontext(self.slots.decimal_context.copy())
+            context = copy_context()
             must_wait = (call.needs_mark and (call.is_trial or not workload.marks_start)) or workload.turn
             self._end_call(slot, await (self._wait_and_call if must_wait else self._call)(slot, call))
             if (
@@ -299,7 +308,7 @@ class Dispatcher:
                 or slot.threads
                 or not slot.open
                 or time.monotonic() > slot.resumed_at + YIELD_AFTER_S
-                or not _same_context(copy_context(), context)
+                or (len(left := copy_context()) > _OWN_VARIABLE_COUNT and not _same_context(left, context))
             ):
                 return
 
@@ -494,8 +503,4 @@ class Dispatcher:
 
 def _same_context(first: Context, second: Context) -> bool:
     """Return whether two contexts hold the same objects. Compare by identity, because ``==`` could run user code."""
-    if (size := len(first)) != len(second):
-        return False
-    # Both contexts always hold the worker's own variable for the current slot. If that is their only variable, there is
-    # nothing to compare.
-    return size == 1 or all(second.get(var) is value for var, value in first.items())
+    return len(first) == len(second) and all(second.get(var) is value for var, value in first.items())

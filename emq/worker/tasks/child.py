@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import decimal
 import importlib
 import importlib.machinery
 import inspect
@@ -33,7 +34,14 @@ from ...support.subprocesses import die_with_parent
 from ..integrations.django_connections import call_with_fresh_connections, with_fresh_connections
 from ..integrations.django_state import call_with_own_state
 from ..integrations.flask_contexts import note_inherited, own_context
-from .child_protocol import LENGTH_PREFIX, Location, encode_raised, encode_returned, frame_message
+from .child_protocol import (
+    LENGTH_PREFIX,
+    Location,
+    decode_decimal_context,
+    encode_raised,
+    encode_returned,
+    frame_message,
+)
 from .runner import Runner
 
 
@@ -51,7 +59,7 @@ def main() -> None:
     outlive_terminal()
     escape_unencodable()
     while True:
-        location, sys.argv, log_level, options = json.loads(_receive(channel))
+        location, sys.argv, log_level, options, decimal_fields = json.loads(_receive(channel))
         try:
             runner = _load(Location(*location))
         except BaseException as error:
@@ -60,6 +68,7 @@ def main() -> None:
         vars(runner.task.options).update(options)
         _start_logging(log_level)
         note_inherited()
+        decimal.setcontext(decode_decimal_context(decimal_fields))
         channel.sendall(frame_message(encode_returned(DONE)))
         channel.sendall(frame_message(_run(runner, _receive(channel))))
 

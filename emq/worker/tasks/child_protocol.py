@@ -6,6 +6,7 @@ Each message is preceded by its length. A reply is one line of JSON, followed by
 from __future__ import annotations
 
 import contextlib
+import decimal
 import json
 import struct
 import sys
@@ -34,6 +35,21 @@ class ChildTraceback(Exception):
 def frame_message(message: bytes) -> bytes:
     """Prefix a message with its length."""
     return LENGTH_PREFIX.pack(len(message)) + message
+
+
+def encode_decimal_context(context: decimal.Context) -> list[object]:
+    """Return a decimal context as a value that JSON can hold."""
+    flags = [signal.__name__ for signal, is_set in context.flags.items() if is_set]
+    traps = [signal.__name__ for signal, is_set in context.traps.items() if is_set]
+    settings = [context.prec, context.rounding, context.Emin, context.Emax, context.capitals, context.clamp]
+    return [settings, flags, traps]
+
+
+def decode_decimal_context(fields: list[Any]) -> decimal.Context:
+    """Return a new decimal context from the result of `encode_decimal_context`."""
+    (prec, rounding, emin, emax, capitals, clamp), *names = fields
+    flags, traps = ([getattr(decimal, name) for name in group] for group in names)
+    return decimal.Context(prec, rounding, emin, emax, capitals, clamp, flags, traps)
 
 
 def encode_returned(outcome: object) -> bytes:

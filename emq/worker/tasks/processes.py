@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import decimal
 import json
 import logging
 import os
@@ -26,7 +27,7 @@ from ...errors import MalformedArgument, ProcessDied
 from ...results import DONE, Again, Later, take_doubtful_ms
 from ...support.subprocesses import describe_exit, python_command
 from ..options import JobPolicy
-from .child_protocol import LENGTH_PREFIX, Location, decode_reply, frame_message
+from .child_protocol import LENGTH_PREFIX, Location, decode_reply, encode_decimal_context, frame_message
 from .runner import Runner
 
 START_TIMEOUT_S = 60
@@ -165,9 +166,15 @@ class _Child:
         """Have the child import a task. If that fails, kill the child."""
         location, options = source
         too_slow = ProcessDied(f"the task's process did not start within {START_TIMEOUT_S} s")
-        reply = await self.ask(
-            json.dumps([location, sys.argv, logging.root.level, options]).encode(), START_TIMEOUT_S, too_slow
-        )
+        # The lifespan does not run in the child, so the child needs the decimal context that it left.
+        setup = [
+            location,
+            sys.argv,
+            logging.root.level,
+            options,
+            encode_decimal_context(decimal.getcontext()),
+        ]
+        reply = await self.ask(json.dumps(setup).encode(), START_TIMEOUT_S, too_slow)
         try:
             decode_reply(reply)
         except Exception:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import decimal
 import threading
 from contextvars import Context, copy_context
 from datetime import timedelta
@@ -80,10 +81,12 @@ def read_state():
         timezone.get_current_timezone_name(),
         get_script_prefix(),
         get_urlconf(),
+        decimal.getcontext().prec,
     )
 
 
-def set_state(language, zone, prefix, urlconf):
+def set_state(language, zone, prefix, urlconf, precision):
+    decimal.getcontext().prec = precision
     translation.activate(language)
     timezone.activate(zone)
     set_script_prefix(prefix)
@@ -94,17 +97,18 @@ def set_state(language, zone, prefix, urlconf):
 @pytest.mark.parametrize("through", ["app", "django"])
 @pytest.mark.sampled(4)
 async def test_a_job_starts_with_what_startup_set_and_leaks_nothing(app, jobs, kind, through):
-    startup, seen = ("de", "Europe/Berlin", "/shop/", "shop.urls"), []
+    startup, seen = ("de", "Europe/Berlin", "/shop/", "shop.urls", 12), []
 
     def body():
         seen.append(read_state())
-        set_state("fr", "Europe/Paris", "/other/", "other.urls")
+        set_state("fr", "Europe/Paris", "/other/", "other.urls", 3)
 
     async def change_state():
         await sync_to_async(body)()
         translation.activate("es")
 
     async def start_and_work():
+        decimal.setcontext(decimal.Context())
         set_state(*startup)
         if through == "app":
             await work(jobs, app, define(app, jobs.name, kind, body), 3, concurrency=1)
