@@ -7,7 +7,7 @@ import math
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from itertools import repeat
+from itertools import groupby, repeat
 
 from ...app.job import HeldJob, JobRecords
 from ...app.lease import Lease
@@ -69,6 +69,15 @@ class Call:
             self.cancel(self.slot)
 
 
+def needs_own_call(attempt: int, limit: int) -> bool:
+    """Return whether an attempt must not share a batch, because another job's error would then dead-letter its job.
+
+    That is the last attempt of a job that has failed before. The claim alone decides this, so it does not matter which
+    worker ran the earlier attempts. Jobs with a single attempt stay in batches, or they would never be batched at all.
+    """
+    return attempt >= limit > 1
+
+
 @dataclass(frozen=True, slots=True)
 class CallBuilder:
     """Groups claimed jobs into calls of at most ``size`` jobs, and starts extending their leases."""
@@ -80,7 +89,17 @@ class CallBuilder:
 
     def build(self, admitted: Sequence[Admitted], leased_at: float, start_by: float) -> list[Call]:
         """Return the calls for one or more jobs, in order."""
-        (claims, limits, timeouts), size = zip(*admitted, strict=True), self.size
+        if self.size == 1 or all(claim.token == 1 for claim, _, _ in admitted):
+            return self._build(admitted, self.size, leased_at, start_by)
+        calls: list[Call] = []
+        for are_single, jobs in groupby(admitted, lambda job: needs_own_call(job[0].attempt, job[1])):
+            calls += self._build([*jobs], 1 if are_single else self.size, leased_at, start_by)
+        return calls
+
+    def _build(
+        self, admitted: Sequence[Admitted], size: int, leased_at: float, start_by: float
+    ) -> list[Call]:
+        claims, limits, timeouts = zip(*admitted, strict=True)
         calls = list(map(Call, claims[::size], repeat(start_by), repeat(self.cancel)))
         held = [
             (claim.id, claim.token, calls[index // size].on_lease_lost) for index, claim in enumerate(claims)

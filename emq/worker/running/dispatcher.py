@@ -21,7 +21,7 @@ from ...app.job import HeldJob, JobRecords
 from ...results import Again, Claim, Later
 from ...support.background import start_task
 from ..claiming import isolation
-from ..claiming.call import Call, CallBuilder
+from ..claiming.call import Call, CallBuilder, needs_own_call
 from ..claiming.prefetch import CLAIM_BATCH_SIZE, Prefetch
 from ..claiming.starter import Starter
 from ..claiming.triage import must_run_alone, triage
@@ -120,6 +120,9 @@ class Dispatcher:
         self._allowed_wait_s = MAX_WAIT_S
         self._waiting_timer: asyncio.TimerHandle | None = None
         self._released_at = -math.inf
+        # Last attempts take one call each, so a slow batch handler cannot start a whole batch of them in time. Once
+        # some were released, the worker claims one job for each free call, until it gets a job that can share a call.
+        self._claims_singly = False
         self.prefetch: Prefetch = Prefetch(options, jobs_per_call)
         self.settler: Settler = Settler(keeper, completer, policies)
         self.slots: SlotPool = SlotPool(records.queue, cast(int, options.concurrency), self._on_slot_free)
@@ -146,7 +149,7 @@ class Dispatcher:
         ):
             return 0
         limit = max(self._options.batch, min(prefetch * self._jobs_per_call, CLAIM_BATCH_SIZE))
-        return min(free_calls * self._jobs_per_call, limit)
+        return min(free_calls * (1 if self._claims_singly else self._jobs_per_call), limit)
 
     @property
     def running(self) -> list[Call]:
@@ -190,6 +193,8 @@ class Dispatcher:
         if isolation.in_progress():
             self._release_claims([claim for claim, _, _ in jobs])
         elif jobs:
+            if self._claims_singly:
+                self._claims_singly = all(needs_own_call(claim.attempt, limit) for claim, limit, _ in jobs)
             self.prefetch.record_claim(claims)
             self._enqueue(self._calls.build(jobs, leased_at, start_by))
 
@@ -204,6 +209,7 @@ class Dispatcher:
                     call.jobs = ()
         if jobs:
             self._released_at = time.monotonic()
+            self._claims_singly = needs_own_call(jobs[0].attempt, jobs[0].max_attempts)
             self.prefetch.record_wait(MAX_WAIT_S)
             self.settler.release(jobs, Release.UNSTARTED)
 
