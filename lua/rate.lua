@@ -7,7 +7,7 @@ KEYS   1 meta     hash    the queue's `rate`, and `lane_rates` if any lane has a
 ARGV   1 group    string  branded id; '' is the whole queue
        2 jobs     int     0 removes the limit
        3 period   int     ms, a day at most
-       4 mode     string  'keep' still counts a lane's earlier claims; anything else forgets them
+       4 mode     string  'keep' still counts a lane's earlier claims; anything else forgets them if the rate changes
 BUILT  taken      string  recent claims
        taken:<group> string the same for a lane
        resting    zset    lanes that are waiting for their rate limit
@@ -18,7 +18,7 @@ BUILT  taken      string  recent claims
        ring       list    groups that can be served
        wake:emq   list    one token, since more may be claimed now
        wake       list    the same for EchoMQ's consumers, when the lane enters the ring
-REPLY  1                  set
+REPLY  1                  set, or unchanged
        EMQARG             jobs or period is malformed
 FULL   runs: it serves existing work
 ]]
@@ -43,8 +43,13 @@ local function change_period(key, old_period)
   redis.call('SET', key, buckets, 'PX', digits(period), 'XX')
 end
 
--- include: ignore_full
 local rate = jobs > 0 and digits(jobs) .. ' ' .. digits(period)
+local old_rate = group == '' and redis.call('HGET', meta, 'rate') or group ~= '' and redis.call('HGET', grate, group)
+if rate and rate == old_rate then
+  return 1 -- a producer may set the same rate before each job, and that must not start a new count
+end
+
+-- include: ignore_full
 if group == '' then
   redis.call('DEL', base .. 'taken')
   if rate then
@@ -53,7 +58,7 @@ if group == '' then
     redis.call('HDEL', meta, 'rate')
   end
 else
-  local old_period = mode == 'keep' and string.match(redis.call('HGET', grate, group) or '', '^%d+ (%d+)$')
+  local old_period = mode == 'keep' and string.match(old_rate or '', '^%d+ (%d+)$')
   if not old_period then
     redis.call('DEL', base .. 'taken:' .. group)
   elseif tonumber(old_period) ~= period then

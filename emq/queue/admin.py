@@ -92,8 +92,8 @@ class Admin:
     async def rate(self, jobs: int, *, per_ms: Milliseconds = 1_000) -> None:
         """Allow at most ``jobs`` claims in any ``per_ms`` milliseconds; 0 removes the limit.
 
-        Each retry counts as another claim. Claims made before this call do not count. The limiter may delay a job by up
-        to 2% of the period longer than necessary.
+        Each retry counts as another claim. Setting the same rate again keeps the count, and a different rate starts a
+        new one. The limiter may delay a job by up to 2% of the period longer than necessary.
 
         Args:
             jobs: the limit for the whole queue, including its lanes.

@@ -410,8 +410,7 @@ class Lanes(QueueBase):
     async def rate(self, group: str, jobs: int, *, per_ms: Milliseconds = 1_000) -> None:
         """Allow at most ``jobs`` claims from a lane in any ``per_ms`` milliseconds; 0 removes the limit.
 
-        The limit works like `emq.Admin.rate`, and does not slow the other lanes. Claims made before this call do not
-        count towards it.
+        The limit works like `emq.Admin.rate`, and does not slow the other lanes.
 
         Source: lua/rate.lua
         """

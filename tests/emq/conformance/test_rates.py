@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+from functools import partial
 
 import pytest
 
@@ -75,6 +76,45 @@ async def test_rate_limited_lane_waits_while_other_lanes_are_served(make: Maker,
     assert [claim.group for claim in await lanes.claim_batch(9)] == [A, A]
     await lanes.rate(A, 0)
     assert len(await lanes.claim_batch(9)) == 2
+
+
+@pytest.mark.parametrize("rated", ["queue", "lane"])
+@pytest.mark.parametrize(
+    ("later_rates", "claimed"),
+    [
+        ([(2, HOUR_MS)], 0),
+        ([(3, HOUR_MS)], 3),
+        ([(2, 2 * HOUR_MS)], 2),
+        ([(0, HOUR_MS), (2, HOUR_MS)], 2),
+    ],
+    ids=["unchanged", "other number", "other period", "removed"],
+)
+async def test_only_a_changed_rate_starts_a_new_count(
+    lanes: emq.Lanes, admin: Admin, rated: str, later_rates: list[tuple[int, int]], claimed: int
+) -> None:
+    set_rate = admin.rate if rated == "queue" else partial(lanes.rate, A)
+    await set_rate(2, per_ms=HOUR_MS)
+    await fill(lanes, A, 8)
+    assert len(await lanes.claim_any(9)) == 2
+
+    for jobs, per_ms in later_rates:
+        await set_rate(jobs, per_ms=per_ms)
+
+    assert len(await lanes.claim_any(9)) == claimed
+    assert (await lanes.claim_any_and_look(9))[1] > HOUR_MS / 2
+
+
+async def test_a_rate_is_set_although_the_queue_or_another_lane_has_the_same(
+    lanes: emq.Lanes, admin: Admin
+) -> None:
+    await lanes.rate(A, 2, per_ms=HOUR_MS)
+    await admin.rate(2, per_ms=HOUR_MS)
+    await lanes.rate(B, 2, per_ms=HOUR_MS)
+    assert (await admin.steering())[1] is not None
+
+    await admin.rate(0)
+    await fill(lanes, B, 3)
+    assert len(await lanes.claim_any(9)) == 2
 
 
 async def test_a_lane_with_both_limits_reports_a_wait_only_when_its_rate_holds_it_back(
@@ -217,7 +257,7 @@ async def test_a_run_until_empty_logs_each_long_wait_for_a_rate_once(
         nonlocal waits
         waits += 1
         if waits == 3:
-            await admin.rate(1, per_ms=per_ms)  # starts a new count, so one more job runs
+            await reset_rate_usage(make, make.keys.base + "taken")  # one more job runs
         elif waits == 6:
             worker.stop()
         return False

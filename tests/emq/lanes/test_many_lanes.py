@@ -153,6 +153,17 @@ async def test_a_claim_of_one_job_does_not_read_the_lanes_behind_it(real, queue)
     assert await count_calls(real, "get") < 10
 
 
+async def test_setting_the_same_rate_again_does_not_search(real, queue):
+    lanes = real.queue(queue).lanes
+    group, *_ = await lengthen_ring(real.queue(queue))
+    await lanes.rate(group, 5)
+    searches = await count_searches(real)
+
+    await lanes.rate(group, 5)
+
+    assert await count_searches(real) == searches
+
+
 async def test_setting_the_same_limit_again_does_not_search(real, queue):
     lanes = real.queue(queue).lanes
     group, *_ = await lengthen_ring(real.queue(queue))
