@@ -178,6 +178,8 @@ async def run_until_empty(
     schedules that tasks declare are not registered. Unless ``options`` sets ``concurrency``, jobs run one at a time if
     the outbox or Flask-SQLAlchemy has an engine with a single shared connection (``StaticPool``).
 
+    A job stays pending if a rate limit would delay it by more than about five seconds.
+
     Args:
         queue, handler, batch, options: as for `emq.Worker`.
         skip_delays: ``True`` also runs delayed jobs and retries, in the order in which they are due, without waiting.

@@ -23,6 +23,9 @@ from ..worker.upkeep.heartbeat import Heartbeat
 from ..worker.worker import Worker
 from ..worker.workload import Workload
 
+MAX_RATE_WAIT_S = 5.5
+"""The longest wait for a rate limit. It is a little over five seconds, because the limiter may add 2% to a period."""
+
 
 class LoneWorker(Worker):
     """A worker that no other runs beside.
@@ -45,6 +48,13 @@ class LoneWorker(Worker):
         finally:
             if self._foreign:
                 await self._jobs.release_many(self._foreign)
+
+    async def _claim(self, capacity: int) -> bool:
+        """Treat a job that a rate limit delays for long like one that is due later: leave it in the queue."""
+        has_claimed = await super()._claim(capacity)
+        if (self._rate_limit_wait_s or 0) > MAX_RATE_WAIT_S:
+            self._rate_limit_wait_s = None
+        return has_claimed
 
     def _dispatch(self, claims: Sequence[Claim], leased_at: float) -> None:
         self._foreign += [claim for claim in claims if not self._owns(claim.payload)]

@@ -11,6 +11,7 @@ import pytest
 import emq
 import emq.sync
 from emq.errors import LeaseLost
+from emq.keys import Keyspace
 from emq.testing import held_job, run_until_empty
 
 
@@ -155,3 +156,56 @@ async def test_emq_worker_redirects_new_connections(
         await conn.queue(queue).enqueue(*report.job(1))
 
     assert emq_worker(queue, emq.tasks(report)).completed == 1
+
+
+@pytest.fixture
+def rate_waits(monkeypatch: pytest.MonkeyPatch) -> list[float]:
+    """Record each wait of a worker for a rate limit, and let that time pass at once. Fail instead of hanging."""
+    waits: list[float] = []
+
+    async def skip_wait(worker: emq.Worker, max_s: float) -> bool:
+        assert max_s < 60, "the helper waits for a long rate limit"
+        waits.append(max_s)
+        await worker._conn.command("DEL", Keyspace(worker._queue.name).base + "taken")
+        return False
+
+    monkeypatch.setattr(emq.Worker, "_wait_for_work", skip_wait)
+    return waits
+
+
+@pytest.mark.parametrize("skip_delays", [False, True])
+@pytest.mark.parametrize("rated", ["task", "lane", "queue"])
+def test_emq_worker_leaves_a_job_pending_behind_a_long_rate_limit(
+    emq_worker, rate_waits, rated: str, skip_delays: bool
+) -> None:
+    app, hour, lane = emq.App(), timedelta(hours=1), emq.group("CUS", 7)
+
+    @app.task(**({"rate": (2, hour)} if rated == "task" else {}))
+    def deliver() -> None: ...
+
+    @app.task(queue="other")
+    def unlimited() -> None: ...
+
+    if rated == "lane":
+        deliver.queue.lanes.rate(lane, 2, per_ms=hour)
+    elif rated == "queue":
+        deliver.queue.admin.rate(2, per_ms=hour)
+    handles = [(deliver.using(lane=lane) if rated == "lane" else deliver).enqueue() for _ in range(3)]
+    unlimited.enqueue()
+
+    assert [emq_worker(app, skip_delays=skip_delays).completed for _ in range(2)] == [3, 0]
+    assert handles[2].status() == "pending"
+
+
+@pytest.mark.parametrize(("period_s", "completed"), [(5, 3), (10, 1)])
+async def test_run_until_empty_waits_only_for_a_short_rate_limit(
+    emq_conn: emq.Connector, rate_waits, period_s: int, completed: int
+) -> None:
+    mail = emq_conn.queue("mail")
+    await mail.admin.rate(1, per_ms=timedelta(seconds=period_s))
+    await mail.enqueue_many([(id, "") for id in emq.mint_many("JOB", 3)])
+
+    async def send(job: emq.HeldJob) -> None: ...
+
+    assert (await run_until_empty(mail, send)).completed == completed
+    assert await mail.pending_size() == 3 - completed

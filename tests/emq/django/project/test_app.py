@@ -62,6 +62,16 @@ def test_run_tasks_leaves_an_apps_jobs_waiting_until_it_is_given_the_app(run_tas
     assert [handle.result(60) for handle in handles] == [2, 4]
 
 
+def test_run_tasks_leaves_a_job_pending_behind_a_long_rate_limit(run_tasks):
+    double.queue.admin.rate(2, per_ms=timedelta(hours=1))
+    results = [tasks.add.enqueue(number) for number in range(3)]
+
+    run_tasks()
+
+    statuses = [tasks.add.get_result(result.id).status for result in results]
+    assert statuses == ["SUCCESSFUL", "SUCCESSFUL", "READY"]
+
+
 def test_a_waiting_job_keeps_its_only_attempt_however_long_the_tasks_take(run_tasks):
     handle = double.enqueue(1)
     tasks.age_leases.enqueue()
