@@ -50,7 +50,7 @@ def console(
     for name in queues or ():
         Keyspace(name)  # reject an invalid name before listening
     start_logging(logging.WARNING, "emq: %(message)s")
-    asyncio.run(serve(Site(None, queues or []), url, listen, read_token(), as_json, queues or ()))
+    asyncio.run(serve(Site(None, queues or None), url, listen, read_token(), as_json, queues or ()))
 
 
 def read_token() -> str:

@@ -28,6 +28,7 @@ from ..results import Refused, Requeued
 from .shell import (
     DEFAULT_URL,
     Json,
+    Lane,
     Queue,
     Task,
     Url,
@@ -35,18 +36,12 @@ from .shell import (
     confirm,
     echo,
     extract_job_id,
-    is_given,
     on,
     parse_lane,
     print_result,
     program,
     show_progress,
-    warn_of_empty_lane,
 )
-
-Lane = Annotated[
-    str, typer.Option(parser=parse_lane, metavar="LANE", help="Apply only to this lane, like CUS:7.")
-]
 
 _SECONDS_PER_UNIT = {"s": 1, "m": 60, "h": 3_600, "d": 86_400}
 _MAX_LISTED_FAILURES = 10  # failures listed in one error message
@@ -276,11 +271,8 @@ def purge(
     _report_deleted(on(url, purge_dead_letters, queue), "dead letter", as_json, queue)
 
 
-def pause(
-    context: typer.Context, queue: Queue, url: Url = DEFAULT_URL, lane: Lane = "", as_json: Json = False
-) -> None:
+def pause(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = None, as_json: Json = False) -> None:
     """Pause a queue or a lane. Active jobs continue."""
-    warn_of_empty_lane(context)
     if lane:
         on(url, lambda conn: Lanes(conn, queue).pause(lane), queue)
     else:
@@ -288,11 +280,8 @@ def pause(
     print_result(as_json, f"Paused {_target_name(queue, lane)}.", _target_fields(queue, lane), "paused")
 
 
-def resume(
-    context: typer.Context, queue: Queue, url: Url = DEFAULT_URL, lane: Lane = "", as_json: Json = False
-) -> None:
+def resume(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = None, as_json: Json = False) -> None:
     """Resume a paused queue or lane."""
-    warn_of_empty_lane(context)
     if lane:
         on(url, lambda conn: Lanes(conn, queue).resume(lane), queue)
     else:
@@ -332,26 +321,24 @@ def limit(
 
 
 def rate(
-    context: typer.Context,
     queue: Queue,
     jobs: Annotated[
         int, typer.Argument(min=0, help="Maximum jobs per period; 0 removes the limit.", show_default=False)
     ],
     url: Url = DEFAULT_URL,
     per: Annotated[str, typer.Option(help="The period, like 1s, 10m or 1d.")] = "1s",
-    lane: Lane = "",
+    lane: Lane = None,
     as_json: Json = False,
 ) -> None:
     """Set the rate limit of a queue or a lane."""
     per_ms = 1_000 * _parse_duration_s(per, "--per")
-    warn_of_empty_lane(context)
 
-    async def set_lane_rate(conn: Connector) -> None:
+    async def set_lane_rate(conn: Connector, lane: str) -> None:
         await Lanes(conn, queue).rate(lane, jobs, per_ms=per_ms)
         await _warn_if_declared(conn, queue, lane, "rate")
 
     if lane:
-        on(url, set_lane_rate, queue)
+        on(url, lambda conn: set_lane_rate(conn, lane), queue)
     else:
         on(url, lambda conn: Admin(conn, queue).rate(jobs, per_ms=per_ms), queue)
     limit_text, outcome = (f"{format_count(jobs, 'job')} per {per}", "rated") if jobs else ("none", "unrated")
@@ -379,34 +366,27 @@ def recount(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None
 
 
 def drain(
-    context: typer.Context,
     queue: Queue,
     url: Url = DEFAULT_URL,
     scheduled: Annotated[
-        bool, typer.Option("--scheduled", help="Also delete scheduled jobs, unless --lane is given.")
+        bool, typer.Option("--scheduled", help="Also delete scheduled jobs. Not with --lane.")
     ] = False,
     lanes: Annotated[
         bool, typer.Option("--lanes/--no-lanes", help="Also delete jobs waiting in lanes.")
     ] = True,
-    lane: Lane = "",
+    lane: Lane = None,
     yes: Yes = False,
     as_json: Json = False,
 ) -> None:
     """Delete waiting jobs permanently. Active jobs and dead letters are kept."""
-    if is_given(context, "lane") and not lane:  # an unset shell variable must not select every lane
+    if lane and not lanes:
         raise typer.BadParameter(
-            "must be a lane like CUS:7, not empty; to drain the whole queue, omit the option",
-            param_hint="--lane",
+            "give either --lane, to delete that lane's jobs, or --no-lanes, to keep the jobs of every lane"
         )
     if lane and scheduled:
-        echo(
-            "emq: warning: --scheduled has no effect with --lane, so the lane's scheduled jobs are kept",
-            err=True,
-        )
-    if lane and not lanes:
-        echo(
-            "emq: warning: --no-lanes has no effect with --lane, so the lane's waiting jobs are deleted",
-            err=True,
+        raise typer.BadParameter(
+            "--scheduled cannot be limited to a lane; omit it, and delete the lane's scheduled jobs by their IDs "
+            f"with `{program()} remove`. `{program()} browse {queue} scheduled` lists them"
         )
     confirm(f"Permanently delete the waiting jobs in {_target_name(queue, lane)}?", yes)
 
@@ -449,16 +429,16 @@ def _parse_duration_s(span: str, option: str) -> int:
     return int(parts[1]) * _SECONDS_PER_UNIT[parts[2]]
 
 
-def _target_name(queue: str, lane: str) -> str:
+def _target_name(queue: str, lane: str | None) -> str:
     return lane_name(lane) if lane else queue
 
 
-def _target_fields(queue: str, lane: str = "") -> dict[str, str | None]:
+def _target_fields(queue: str, lane: str | None = None) -> dict[str, str | None]:
     """Return the JSON fields that identify a queue or a lane."""
-    return {"queue": queue, "lane": lane or None}
+    return {"queue": queue, "lane": lane}
 
 
-def _report_deleted(count: int, noun: str, as_json: bool, queue: str, lane: str = "") -> None:
+def _report_deleted(count: int, noun: str, as_json: bool, queue: str, lane: str | None = None) -> None:
     message = f"Deleted {format_count(count, noun)} from {_target_name(queue, lane)}."
     print_result(as_json, message, _target_fields(queue, lane), "removed", jobs=count)
 

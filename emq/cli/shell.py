@@ -65,7 +65,7 @@ def parse_lane(value: str) -> str:
     """Parse a lane: ``CUS:7`` means ``emq.group("CUS", 7)``. ``CUS:any text`` and group IDs also work."""
     namespace, colon, key = value.partition(":")
     with contextlib.suppress(EmqError):
-        return group(namespace, key) if colon else value and gate(value)
+        return group(namespace, key) if colon else gate(value)
     raise typer.BadParameter(f"a lane must be NAMESPACE:KEY (like CUS:7) or a group ID, not {value!r:.60}")
 
 
@@ -74,10 +74,15 @@ def is_given(context: typer.Context, name: str) -> bool:
     return getattr(context.get_parameter_source(name), "name", "") == "COMMANDLINE"
 
 
-def warn_of_empty_lane(context: typer.Context) -> None:
-    """Warn that ``--lane ""``, as from an unset shell variable, selects the whole queue."""
-    if is_given(context, "lane") and not context.params["lane"]:
-        echo("emq: warning: --lane is empty, so this applies to the whole queue", err=True)
+def _parse_lane_option(value: str) -> str:
+    if not value:  # an unset shell variable must not select the whole queue
+        raise typer.BadParameter("must be a lane like CUS:7, not empty; for the whole queue, omit the option")
+    return parse_lane(value)
+
+
+Lane = Annotated[
+    str | None, typer.Option(parser=_parse_lane_option, metavar="LANE", help="Only this lane, like CUS:7.")
+]
 
 
 def _parse_task(name: str) -> Selection:

@@ -8,7 +8,16 @@ from dataclasses import replace
 from functools import partial
 
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
-from ..errors import EmqError, Gone, MalformedId, MalformedQueue, NotSent, Uncertain, reason_of
+from ..errors import (
+    EmqError,
+    Gone,
+    MalformedArgument,
+    MalformedId,
+    MalformedQueue,
+    NotSent,
+    Uncertain,
+    reason_of,
+)
 from ..queue.connector import Connector
 from . import fleet_sections, queue_section
 from .history import History
@@ -28,10 +37,19 @@ class Site:
         conn: the connector, or None until the server has been reached; see :attr:`History.conn`.
         queues: the only queues it may show and change; by default, all on the server.
         name: the name in the header.
+
+    Raises:
+        MalformedArgument: ``queues`` is empty.
     """
 
-    def __init__(self, conn: Connector | None, queues: Sequence[str] = (), *, name: str = "emq") -> None:
-        self.known: History = History(conn, queues)
+    def __init__(
+        self, conn: Connector | None, queues: Sequence[str] | None = None, *, name: str = "emq"
+    ) -> None:
+        if queues is not None and not queues:
+            raise MalformedArgument(
+                "queues must name at least one queue; to give access to all queues, omit it"
+            )
+        self.known: History = History(conn, queues or ())
         self.name = name
         self._sections = {
             "queue": Section("queue", "Queues", partial(queue_section.answer, self.known)),

@@ -105,7 +105,6 @@ class DeadLetters:
         flow was cancelled.
 
         Raises:
-            EmptyPipeline: ``ids`` is empty.
             Uncertain: the reply was lost. Call this method again; jobs that the first call requeued are then reported
                 as ``NOT_DEAD``.
 
@@ -113,6 +112,8 @@ class DeadLetters:
         """
         k, requeue_script = self._keys, script("dead_requeue")
         valid_ids = [gate(id) for id in ids]
+        if not valid_ids:
+            return []
         outcomes: list[Requeued | Refused | None] = [None] * len(valid_ids)
 
         def build_frame(index: int) -> bytes:

@@ -25,17 +25,16 @@ from ...queue.views import JobRow, State
 from ..shell import (
     DEFAULT_URL,
     Json,
+    Lane,
     Queue,
     Task,
     Url,
     echo,
     extract_job_id,
-    parse_lane,
     print_json,
     program,
     read_from,
     show,
-    warn_of_empty_lane,
 )
 from .rows import FIELD_CHARS, REASON_CHARS, Number, print_rows
 
@@ -58,17 +57,13 @@ class BrowsableState(StrEnum):
 
 
 def peek(
-    context: typer.Context,
     queue: Queue,
     url: Url = DEFAULT_URL,
     as_json: Json = False,
     number: Number = 10,
-    lane: Annotated[
-        str, typer.Option(parser=parse_lane, metavar="LANE", help="Show only this lane, like CUS:7.")
-    ] = "",
+    lane: Lane = None,
 ) -> None:
     """Show the jobs that would be claimed next, without claiming them."""
-    warn_of_empty_lane(context)
 
     async def read(conn: Connector) -> list[dict[str, object]]:
         keys = Keyspace(queue)

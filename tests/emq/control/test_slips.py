@@ -8,6 +8,7 @@ import pytest
 
 import emq
 from emq.cli.main import _command, app
+from emq.console import Site
 from emq.monitoring.journal import read_workers
 from tests.emq.control.command import run_here
 from tests.support import accounts
@@ -142,17 +143,38 @@ async def test_drain_refuses_an_empty_selection(command, emq_conn, words):
     assert (await mail.counts()).in_lanes == 1
 
 
-@pytest.mark.parametrize("flag", ["--scheduled", "--no-lanes", "--lanes"])
-async def test_drain_warns_of_a_flag_that_a_lane_overrides(command, emq_conn, flag):
+@pytest.mark.parametrize("flag", ["--scheduled", "--no-lanes"])
+async def test_drain_refuses_a_flag_that_contradicts_a_lane(command, emq_conn, flag):
     mail = emq_conn.queue("mail")
     await mail.lanes.enqueue(LANE, ID, "")
-    await mail.lanes.enqueue_in(LANE, emq.mint("JOB"), "", 3_600_000)
+    await mail.lanes.enqueue_in(LANE, delayed_id := emq.mint("JOB"), "", 3_600_000)
 
-    done = await command("drain", "mail", "--lane", "CUS:7", flag, "--yes")
+    refused = await command("drain", "mail", "--lane", "CUS:7", flag, "--yes", code=2)
 
-    assert (f"warning: {flag} " in done.stderr) == (flag != "--lanes")
+    assert flag in refused.stderr
+    assert (await mail.counts()).in_lanes == 1
+
+    await command("drain", "mail", "--lane", "CUS:7", "--lanes", "--yes")
+
     counts = await mail.counts()
     assert (counts.in_lanes, counts.scheduled) == (0, 1)
+
+    assert delayed_id in (await command("browse", "mail", "scheduled", "--json")).stdout
+    await command("remove", "mail", delayed_id, "--yes")
+
+    assert (await mail.counts()).scheduled == 0
+
+
+@pytest.mark.parametrize("words", [[], ["--lane", "CUS:7"]], ids=["queue", "lane"])
+async def test_setting_a_rate_again_lets_no_more_jobs_through(command, emq_conn, words):
+    lanes, claims = emq_conn.queue("mail").lanes, []
+    await lanes.enqueue_many([(LANE, id, "") for id in emq.mint_many("JOB", 8)])
+
+    for period in ("1h", "60m"):
+        await command("rate", "mail", "2", "--per", period, *words)
+        claims += await lanes.claim_any(9)
+
+    assert len(claims) == 2
 
 
 async def test_tables_and_errors_print_names_as_they_are(command, emq_conn, monkeypatch):
@@ -166,17 +188,42 @@ async def test_tables_and_errors_print_names_as_they_are(command, emq_conn, monk
     assert name in (await command("purge", "mail", "--older", name, code=2)).stderr
 
 
+@pytest.mark.parametrize("lane", ["", "CUS:"])
 @pytest.mark.parametrize(
-    "name",
-    sorted(
-        n for n, each in COMMANDS.items() if n != "drain" and any("--lane" in p.opts for p in each.params)
-    ),
+    "name", sorted(n for n, each in COMMANDS.items() if any(p.name == "lane" for p in each.params))
 )
-async def test_an_empty_lane_means_the_whole_queue_elsewhere_and_is_named(command, emq_conn, name):
-    await emq_conn.queue("mail").enqueue(ID, "")
-    words = [name, "mail", *["3"] * (name == "rate"), "--json"]
+async def test_every_command_refuses_an_empty_lane(command, emq_conn, name, lane):
+    mail = emq_conn.queue("mail")
+    await mail.enqueue(ID, "")
+    if is_paused := name == "resume":
+        await mail.admin.pause()
+    words = {"limit": [lane, "3"], "rate": ["3", "--lane", lane]}.get(name, ["--lane", lane])
 
-    omitted, empty = await command(*words), await command(*words, "--lane", "")
+    await command(name, "mail", *words, code=2)
 
-    assert empty.stdout == omitted.stdout
-    assert ("--lane is empty" in omitted.stderr, "--lane is empty" in empty.stderr) == (False, True)
+    assert (await mail.admin.steering(), await mail.pending_size()) == ((is_paused, None), 1)
+
+
+@pytest.mark.parametrize("method", ["pause", "resume", "drain", "unlimit", "limit", "rate", "weight"])
+@pytest.mark.parametrize("lane", ["", None])
+async def test_the_methods_of_lanes_refuse_an_empty_lane(emq_conn, method, lane):
+    numbers = [1] if method in ("limit", "rate", "weight") else []
+
+    with pytest.raises(emq.MalformedId):
+        await getattr(emq_conn.queue("mail").lanes, method)(lane, *numbers)
+
+
+@pytest.mark.parametrize("ids", [[], iter(())], ids=["list", "iterator"])
+async def test_requeue_many_of_no_ids_requeues_nothing(emq_conn, ids):
+    mail = emq_conn.queue("mail")
+    await mail.enqueue(ID, "")
+    await mail.retry(ID, (await mail.claim()).token, delay_ms=0, max_attempts=1, error="failed")
+
+    assert await mail.dead_letters.requeue_many(ids) == []
+    assert await mail.dead_letters.ids() == [ID]
+
+
+@pytest.mark.parametrize("queues", [[], ()])
+def test_a_console_refuses_an_empty_list_of_queues(queues):
+    with pytest.raises(emq.MalformedArgument, match="omit"):
+        Site(None, queues)

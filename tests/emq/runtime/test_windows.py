@@ -189,7 +189,7 @@ async def test_console_stops_at_a_signal_without_add_signal_handler(
     monkeypatch.setattr(asyncio.get_running_loop(), "add_signal_handler", not_implemented)
     with monkeypatch.context() as patch:
         patch.setattr(signal, "signal", handlers.__setitem__)
-        site = Site(None, [])
+        site = Site(None)
         serving = asyncio.create_task(console.serve(site, valkey_url, "0", "", as_json=True))
         await until(lambda: serving.done() or site.known.conn is not None)
 
