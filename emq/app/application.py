@@ -213,7 +213,7 @@ class App:
             backoff: the delay before a retry: a fixed duration, or a function such as `emq.exponential`. The default
                 is the worker's, which doubles from a second to a minute.
             process: run each job in a child process, which is killed on timeout or cancellation.
-            strict: reject an argument that would not arrive equal, such as a tuple for a ``list``.
+            strict: refuse even the conversions that an annotation asks for, such as a tuple for a ``list``.
             finish: a stopping worker waits for a running job, instead of interrupting it after the grace period.
             cron: enqueue a call without arguments on this schedule, such as ``0 9 * * 1-5``.
             tz: the time zone of ``cron``, such as ``Europe/Berlin``. The default is UTC.

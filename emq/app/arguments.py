@@ -1,14 +1,13 @@
 """Encodes and decodes a task call as a job payload: ``{"task": name, "arguments": {parameter: value}}``.
 
-The payload of a task with ``on_dead`` has a member of that name between the two, where scripts look for it.
+The payload of a task with ``on_dead`` has a member of that name between the two, where scripts look for it. A
+``details`` member may follow the arguments; see `emq.app.details`.
 """
 
 from __future__ import annotations
 
 import json
-import logging
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import is_dataclass
 from inspect import Parameter
 from types import GenericAlias
 from typing import Any
@@ -25,15 +24,13 @@ from .job_parameters import job_class, require_usable_job
 from .standard_types import Parameters
 from .sync_job import SyncJob
 
-log: logging.Logger = logging.getLogger("emq.worker")
-
 PAYLOAD_PREFIX = TASK_PREFIX
 
 _raw_decode = json.JSONDecoder().raw_decode
 
 
-def parse_payload(payload: bytes) -> tuple[str, dict[str, object]]:
-    """Return the task name and the undecoded arguments of a payload.
+def parse_payload(payload: bytes) -> tuple[str, dict[str, object], Any]:
+    """Return the task name, the undecoded arguments and their details.
 
     Raises:
         Dead: it is not a task call.
@@ -46,7 +43,7 @@ def parse_payload(payload: bytes) -> tuple[str, dict[str, object]]:
             call = json.loads(without_envelope(payload))
         name, arguments = call["task"], call["arguments"]
         if type(name) is str:
-            return name, arguments if type(arguments) is dict else dict(arguments)
+            return name, arguments if type(arguments) is dict else dict(arguments), call.get("details")
     except (ValueError, TypeError, LookupError, RecursionError):
         pass
     raise Dead('the payload must be a task call: {"task": "name", "arguments": {...}}')
@@ -59,7 +56,7 @@ class Arguments:
         mark: the text of the `emq.queue.deaths.Mark` of a task with ``on_dead``.
 
     Attributes:
-        parameters: the decoder for the arguments.
+        parameters: the parameters that a caller passes, with their decoders.
         job_parameters: the names of the parameters that are annotated with `HeldJob` or `SyncJob`.
 
     Raises:
@@ -69,8 +66,6 @@ class Arguments:
     def __init__(self, function: Callable[..., object], name: str, strict: bool, mark: str = "") -> None:
         self._function = function
         self._name = name
-        self._strict = strict
-        self._has_warned = False
         mark_member = f'"on_dead":{dumps(mark)},' if mark else ""
         self._payload_prefix = f'{{"task":{dumps(name)},{mark_member}"arguments":{{'
         self._full_signature = signature(function)
@@ -96,7 +91,7 @@ class Arguments:
                 hint = GenericAlias(dict, (str, hint))
             elif param.default is Parameter.empty:
                 required_names.add(param.name)
-            self._codecs[param.name] = self._codec(hint, subject, param.name in required_names)
+            self._codecs[param.name] = Codec(hint, subject, param.name, strict, param.name in required_names)
             serialized_params.append(param)
         self._signature = self._full_signature.replace(parameters=serialized_params)
         self._by_keyword = all(
@@ -118,46 +113,26 @@ class Arguments:
         readers = {parameter: codec.reader for parameter, codec in self._codecs.items()}
         self.parameters: Parameters = Parameters(readers, frozenset(required_names))
 
-    def _codec(self, hint: Any, subject: str, is_required: bool) -> Codec:
-        if self._strict:
-            return Codec(hint, subject, self._warn_once, strict=True)
-        try:
-            return Codec(hint, subject, self._warn_once)
-        except MalformedArgument as error:
-            # A dataclass with an unsupported field only affects calls that pass one, and an undefined field type may
-            # be defined by the time of the first call. Fail now if no call can succeed.
-            if is_required and is_dataclass(hint) and not isinstance(error.__cause__, NameError):
-                raise
-            try:
-                codec = Codec(hint, subject, self._warn_once, lazy=True)
-            except MalformedArgument:
-                raise error from error.__cause__
-            log.warning(
-                "%s. Calls that pass such a value may fail",
-                str(error),
-                extra={"event_key": "emq.tasks.unsupported_field"},
-            )
-            return codec
-
-    def _warn_once(self, subject: str, change: str) -> None:
-        if not self._has_warned:
-            self._has_warned = True
-            log.warning(
-                "%s changes in transit: %s",
-                subject,
-                change,
-                extra={"event_key": "emq.tasks.argument_changed"},
-            )
-
     def encode(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
         """Return the payload of a call. Omitted arguments stay omitted, so the worker's defaults apply."""
+        details: dict[str, Any] = {}
+        text = self._payload_prefix
         if not kwargs and len(args) in self._plain_call_lengths:  # the usual call needs no binding
-            text = self._payload_prefix
             for (key, encode), value in zip(self._positional_members, args):  # noqa: B905
-                text += key + encode(value)
-            return text + "}}"
-        members = [f'"{name}":{self._codecs[name].encode(value)}' for name, value in self._bind(args, kwargs)]
-        return self._payload_prefix + ",".join(members) + "}}"
+                text += key + encode(value, details)
+        else:
+            bound = self._bind(args, kwargs)
+            text += ",".join(
+                [f'"{name}":{self._codecs[name].encode(value, details)}' for name, value in bound]
+            )
+        return f'{text}}},"details":{dumps(details)}}}' if details else text + "}}"
+
+    def read(self, arguments: Mapping[str, object], details: Any = None) -> dict[str, Any]:
+        """Decode the arguments of a payload. Raise ``ValueError`` if they do not match the parameters."""
+        if type(details) is not dict:
+            return self.parameters.read(arguments)
+        readers = {name: codec.reader_with(details.get(name)) for name, codec in self._codecs.items()}
+        return Parameters(readers, self.parameters.required).read(arguments)
 
     def _bind(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Iterable[tuple[str, object]]:
         """Pair the arguments with their parameters. `Signature.bind` is slow, so valid simple calls bypass it."""

@@ -1,42 +1,44 @@
-"""Serializes a value according to its type annotation, and checks that the value round-trips."""
+"""Serializes a value according to its type annotation, and checks that the value would arrive."""
 
 from __future__ import annotations
 
 import json
 import math
 import re
-import reprlib
 from collections.abc import Callable
 from dataclasses import is_dataclass
+from functools import cached_property
+from importlib.util import find_spec
 from json.encoder import encode_basestring
-from types import NoneType, UnionType
-from typing import Any, Union, cast, get_args, get_origin
+from types import UnionType
+from typing import Any, Union, get_args, get_origin
 
 from ..errors import MalformedArgument
 from ..support.interrupts import reraise_if_interrupt
-from .conversions import OR_STRICT, check_conversion, describe_changed_dataclass, equal
+from .conversions import Conversions, describe_change, equal
+from .details import details_of, mark_zones, restore
 from .orm_rows import row_advice
-from .standard_types import JSON_TYPES, Reader, UnsupportedType, reader, to_json
+from .standard_types import JSON_TYPES, SCALAR_TYPES, Reader, UnsupportedType, reader, to_json
 
 dumps: Callable[[object], str] = json.JSONEncoder(
     default=to_json, ensure_ascii=False, allow_nan=False, separators=(",", ":")
 ).encode
 
-_SCALAR_TYPES: frozenset[type] = frozenset([str, int, float, bool, NoneType])
+_CURE = "pass a value of the annotated type, or change the annotation"
 _CONSTANTS: dict[object, str] = {None: "null", True: "true", False: "false"}
 _find_surrogate = re.compile("[\ud800-\udfff]").search
+_find_offset = re.compile(r'T\d\d:\d\d:[\d.]+[+-][\d:]+"').search
 
 
 class Codec:
     """Converts values of one annotated type to and from JSON, using pydantic for types without built-in support.
 
     Args:
-        annotation: the type of the values.
         subject: what the values are, for error messages.
-        on_change: if given, values of built-in types may be converted in transit. It receives the subject and a
-            description of each change that the annotation does not imply. Without it, values must round-trip.
-        strict: values must round-trip even with ``on_change``, which then hears only of equal lookalikes.
-        lazy: use the built-in form, and examine a dataclass only when a value contains one.
+        parameter: the name of the parameter that takes the values, or ``None`` if they are results. A result is
+            checked less strictly, because its job has already run when it is refused.
+        strict: refuse even the conversions that the annotation asks for.
+        is_required: whether every call has such a value.
 
     Raises:
         MalformedArgument: the annotation is not supported.
@@ -46,55 +48,62 @@ class Codec:
         self,
         annotation: Any,
         subject: str,
-        on_change: Callable[[str, str], None] | None = None,
-        *,
+        parameter: str | None = None,
         strict: bool = False,
-        lazy: bool = False,
+        is_required: bool = True,
     ) -> None:
-        self._annotation = annotation
-        self._subject = subject
-        self._on_change = on_change or (lambda *_: None)
-        self._strict = strict or on_change is None
+        self._annotation, self._subject, self._parameter = annotation, subject, parameter
+        self._strict = strict
         self._dump: Callable[[object], object] | None = None
-        self._has_dataclass = False
         try:
-            self.reader: Reader = (
-                reader(annotation, self._constructor_of, lazy=True)
-                if lazy
-                else self._choose_reader(annotation)
-            )
+            self.reader: Reader = self._choose_reader()
         except (UnsupportedType, NameError) as error:
-            raise MalformedArgument(
-                f"{subject} has the unsupported type {annotation!r:.80}: {row_advice(annotation) or error}"
-            ) from error
-        self._scalar_types = _scalar_types(annotation) if self._dump is None else frozenset()
+            try:
+                # An unsupported field affects only the values that contain its dataclass, and an undefined one may
+                # be defined by the time of the first call. Fail now only if no call can succeed.
+                if is_required and is_dataclass(annotation) and not isinstance(error, NameError):
+                    raise
+                self.reader = reader(annotation, _constructor_of, lazy=True)
+            except UnsupportedType:
+                raise MalformedArgument(
+                    f"{subject} has the unsupported type {annotation!r:.80}: {row_advice(annotation) or error}"
+                ) from error
+        self._is_json = self._dump is None and _is_json(annotation)
+        self._scalar_types = _scalar_types(annotation) if self._is_json else frozenset()
 
-    def _choose_reader(self, annotation: Any) -> Reader:
+    def _choose_reader(self) -> Reader:
         try:
-            return reader(annotation, self._constructor_of)
+            return reader(self._annotation, _constructor_of)
         except UnsupportedType as unsupported:
             try:
                 from .pydantic_types import PydanticType
             except ModuleNotFoundError:
                 raise UnsupportedType(f"{unsupported}; for more types, pip install pydantic") from None
-        pydantic_type = PydanticType(annotation)
+        pydantic_type = PydanticType(self._annotation)
         self._dump = pydantic_type.dump
-        self._strict = True  # custom serializers can lose data in any way, as `SecretStr` does
         return Reader(JSON_TYPES, pydantic_type.read)
 
-    def _constructor_of(self, kind: Any) -> Callable[..., object]:
-        """Return the class itself, unless its ``__init__`` is that of a pydantic dataclass."""
-        self._has_dataclass |= is_dataclass(kind)
-        if "__pydantic_validator__" not in next(
-            vars(base) for base in kind.__mro__ if "__init__" in vars(base)
-        ):
-            return cast("Callable[..., object]", kind)
-        from .pydantic_types import constructor_of
+    @cached_property
+    def _sender_reader(self) -> Reader:
+        """The reader that also enforces constraints. A worker does not, because a stored job must still run."""
+        if self._dump or self._parameter is None:
+            return self.reader
+        return reader(self._annotation, _constructor_of, _validator_of, lazy=True)
 
-        return constructor_of(kind)
+    def reader_with(self, details: Any) -> Reader:
+        """Return the reader for a value that has these details; see `emq.app.details`."""
+        plain = self.reader
+        if not details:
+            return plain
+        if self._dump:
+            return Reader(JSON_TYPES, lambda json_value: restore(plain(json_value), details))
+        return Reader(JSON_TYPES, lambda json_value: plain(mark_zones(json_value, plain, details)))
 
-    def encode(self, value: object) -> str:
-        """Return ``value`` as JSON text, after checking that it can be decoded.
+    def encode(self, value: object, details: dict[str, Any] | None = None) -> str:
+        """Return ``value`` as JSON text, after checking that it would arrive.
+
+        Args:
+            details: receives the value's details under the parameter's name, if it has any.
 
         Raises:
             TypeError: it has no JSON form.
@@ -112,57 +121,87 @@ class Codec:
                     return repr(value)
             else:
                 return _CONSTANTS[value]
-        return self._encode_and_check(value)
-
-    def _encode_and_check(self, value: object) -> str:
         try:
-            text = dumps(value if self._dump is None else self._dump(value))
-            text.encode()  # raises an error if the text contains a lone surrogate
-            decoded_value = self.reader(json.loads(text))
-            lookalikes: list[str] = []
-            try:
-                if equal(value, decoded_value, lookalikes):
-                    if lookalikes:
-                        self._on_change(self._subject, lookalikes[0])
-                    return text
-            except Exception as error:  # a custom __eq__ failed, or the value is too deep to compare
-                reraise_if_interrupt(error)
-                if self._strict:
-                    raise
-            if not self._strict:
-                # Parse again, because a dataclass may have modified what it was given.
-                json_value = json.loads(text)
-                if change := check_conversion(value, json_value, self.reader, lookalikes):
-                    self._on_change(self._subject, f"{change}. Annotate the exact type{OR_STRICT}")
-                elif lookalikes:
-                    self._on_change(self._subject, lookalikes[0])
-                elif self._has_dataclass and (
-                    change := describe_changed_dataclass(value, json_value, self.reader, decoded_value)
-                ):
-                    self._on_change(self._subject, change)
-                return text
+            return self._encode_and_check(value, details)
         except TypeError as error:
-            raise TypeError(f"{self._subject}: {error}") from error
+            raise TypeError(f"{self._subject}: {error}") from None
         except Exception as error:  # includes errors from validators and from too deep nesting
             reraise_if_interrupt(error)
-            raise MalformedArgument(f"{self._subject}: {error}") from error
-        raise MalformedArgument(
-            f"{self._subject} would arrive as {_short_repr(decoded_value)}, "
-            f"which is not equal to {_short_repr(value)}; "
-            "pass a value of the annotated type, or change the annotation"
-        )
+            raise MalformedArgument(f"{self._subject}: {error}") from None
+
+    def _encode_and_check(self, value: object, all_details: dict[str, Any] | None) -> str:
+        text, details = _to_text(value if self._dump is None else self._dump(value)), None
+        may_have_details = self._dump or (not self._is_json and _find_offset(text))
+        if all_details is not None and may_have_details and (details := details_of(value)):
+            all_details[self._parameter or ""] = details
+        try:
+            arrived = self._sender_reader(
+                mark_zones(json.loads(text), self.reader, None if self._dump else details)
+            )
+        except Exception as error:
+            reraise_if_interrupt(error)
+            raise ValueError(f"{error}; {_CURE}") from None
+        if (self._is_json and value == arrived) or equal(value, arrived, exact=self._parameter is not None):
+            return text
+        change = describe_change(value, arrived)
+        if self._dump:  # a custom serializer can lose data in any way, as that of `SecretStr` does
+            raise ValueError(
+                f"{change}; pass exactly the annotated types, without fields that are secret, excluded or changed "
+                "by a validator"
+            )
+        Conversions(_round_trip, allows_tuples=self._parameter is None).check(value, arrived, self.reader)
+        if self._strict:
+            raise ValueError(
+                f"{change}, and strict=True refuses conversions; pass exactly the annotated types"
+            )
+        return text
+
+
+def _to_text(value: object) -> str:
+    try:
+        text = dumps(value)
+    except RecursionError:
+        raise ValueError("it is nested too deeply; flatten it") from None
+    except ValueError as error:
+        problem = str(error).partition(":")[0]  # the rest quotes a number
+        raise ValueError(f"JSON cannot hold it ({problem}); pass it as text") from None
+    if not text.isascii() and _find_surrogate(text):
+        raise ValueError("its text has a lone surrogate, which is not valid Unicode; pass it as bytes")
+    return text
+
+
+def _round_trip(value: object, part: Reader) -> object:
+    return part(mark_zones(json.loads(dumps(value)), part, details_of(value)))
+
+
+def _constructor_of(kind: Any) -> Any:
+    """Return the class itself, unless its ``__init__`` is that of a pydantic dataclass."""
+    if "__pydantic_validator__" not in next(vars(base) for base in kind.__mro__ if "__init__" in vars(base)):
+        return kind
+    from .pydantic_types import constructor_of
+
+    return constructor_of(kind)
+
+
+def _validator_of(annotation: Any) -> Callable[[object], object] | None:
+    """Return the function that checks the constraints of an ``Annotated`` type, such as pydantic's ``PositiveInt``."""
+    if all(isinstance(each, str) for each in annotation.__metadata__) or not find_spec("pydantic"):
+        return None
+    from .pydantic_types import validator_of
+
+    return validator_of(annotation)
+
+
+def _is_json(annotation: Any) -> bool:
+    """Return whether values of this type are decoded to JSON's own types, for which ``==`` is enough."""
+    origin = get_origin(annotation) or annotation
+    return origin in (Any, object, Union, UnionType, *JSON_TYPES) and all(map(_is_json, get_args(annotation)))
 
 
 def _scalar_types(annotation: Any) -> frozenset[type]:
-    """Return the JSON scalar types that ``annotation`` accepts without converting them."""
+    """Return the JSON scalar types that an annotation of JSON's own types accepts without converting them."""
     if annotation is Any or annotation is object:
-        return _SCALAR_TYPES
-    members = get_args(annotation) if get_origin(annotation) in (Union, UnionType) else (annotation,)
-    is_scalar = all(type(member) is type and member in _SCALAR_TYPES for member in members)
-    return frozenset(members if is_scalar else ())
-
-
-def _short_repr(value: object) -> str:
-    formatter = reprlib.Repr()
-    formatter.maxother = formatter.maxstring = 80
-    return f"{formatter.repr(value):.200}"
+        return SCALAR_TYPES
+    return SCALAR_TYPES.intersection(
+        get_args(annotation) if get_origin(annotation) in (Union, UnionType) else (annotation,)
+    )

@@ -1,10 +1,12 @@
-"""Decides whether a value arrives equal, is merely converted, changes, or would be corrupted."""
+"""Decides whether a value arrives as it was sent, is converted as its annotation asks, or would change.
+
+Messages name types but never values, because an application may log them.
+"""
 
 from __future__ import annotations
 
-import copy
-from collections.abc import Iterator
-from dataclasses import fields, is_dataclass
+from collections.abc import Callable
+from dataclasses import dataclass, fields, is_dataclass
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum
@@ -12,195 +14,165 @@ from itertools import repeat
 from typing import Any
 from uuid import UUID
 
-from ..support.interrupts import reraise_if_interrupt
-from .standard_types import ANY_READER, JSON_TYPES, KEYS, DecodedSequence, Reader, to_json
+from .details import is_model
+from .standard_types import ANY_READER, KEYS, DecodedSequence, Reader, to_json
 
-OR_STRICT = ", or refuse such calls with strict=True"
-"""Ends the cure for a change that makes a value unequal. A strict task accepts an equal lookalike."""
+REPEATED_FIELD = "a form has several values for one field, and only one would arrive; pass dict(form.lists())"
 
-_PLAIN_TYPES = frozenset([str, int, float, bytes, date, timedelta, Decimal, UUID])
+_PLAIN_TYPES = frozenset([str, int, float, bytes, date, timedelta, UUID])
 """Common types for which ``==`` is enough."""
 
 
-def equal(sent_value: Any, decoded_value: Any, lookalikes: list[str] | None = None) -> bool:
+def equal(sent: Any, arrived: Any, exact: bool = True) -> bool:
     """Compare by content, because ``==`` gives both false positives and false negatives.
 
     ``==`` skips dataclass fields with ``compare=False``. It also reports a difference for ``eq=False``, and for two
     representations of the same instant during the hour that repeats when daylight saving time ends.
 
     Args:
-        lookalikes: receives a description of each part that is equal but has another meaning, such as a member of
-            another ``IntEnum``.
+        exact: also reject an equal value that has another meaning, such as a member of another ``IntEnum``.
     """
-    if sent_value is decoded_value:
+    if sent is arrived or (
+        type(sent) is type(arrived) is Decimal and str(sent) == str(arrived)
+    ):  # NaN != NaN
         return True
-    if (kind := type(decoded_value)) is type(sent_value) and kind in _PLAIN_TYPES:
-        return bool(sent_value == decoded_value)
+    if (kind := type(arrived)) is type(sent) and kind in _PLAIN_TYPES:
+        return bool(sent == arrived)
     if kind in (list, tuple, DecodedSequence):
-        is_comparable = isinstance(sent_value, (list, tuple) if kind is DecodedSequence else kind)
-        return (
-            is_comparable
-            and len(sent_value) == len(decoded_value)
-            and all(map(equal, sent_value, decoded_value, repeat(lookalikes)))
-        )
+        is_aligned = isinstance(sent, (list, tuple) if kind is DecodedSequence else kind)
+        return is_aligned and len(sent) == len(arrived) and all(map(equal, sent, arrived, repeat(exact)))
     if kind is dict:
-        is_comparable = isinstance(sent_value, dict) and sent_value.keys() == decoded_value.keys()
-        return is_comparable and all(
-            equal(sent_value[key], value, lookalikes) for key, value in decoded_value.items()
+        if (
+            not isinstance(sent, dict)
+            or sent.keys() != arrived.keys()
+            or (exact and has_repeated_field(sent))
+        ):
+            return False
+        return all(equal(sent[key], value, exact) for key, value in arrived.items())
+    if kind is type(sent) and is_model(sent):
+        has_fields = all(equal(vars(sent).get(name), value, exact) for name, value in vars(arrived).items())
+        others = ([each.model_extra, each.__pydantic_private__] for each in (sent, arrived))
+        return (
+            (has_fields or not exact) if sent == arrived else has_fields and equal(next(others), next(others))
         )
-    if kind is datetime and isinstance(sent_value, datetime) and sent_value.tzinfo and decoded_value.tzinfo:
-        return not sent_value - decoded_value
-    if kind is type(sent_value) and is_dataclass(kind):
+    if kind is datetime and isinstance(sent, datetime) and sent.tzinfo and arrived.tzinfo:
+        return not sent - arrived
+    if isinstance(sent, Enum) and isinstance(arrived, Enum) and exact:
+        return _is_same_class(sent, arrived) and (sent.name or sent.value) == (arrived.name or arrived.value)
+    if is_dataclass(kind) and is_dataclass(sent) and (exact or kind is type(sent)):
         names = [field.name for field in fields(kind) if field.init or field.compare]
-        return all(
-            equal(getattr(sent_value, name, None), getattr(decoded_value, name, None), lookalikes)
-            for name in names
+        return _is_same_class(sent, arrived) and all(
+            equal(getattr(sent, name, None), getattr(arrived, name, None), exact) for name in names
         )
-    if sent_value == decoded_value:
-        if lookalikes is not None:
-            lookalikes += _find_lookalikes(sent_value, decoded_value)
+    if not exact and sent == arrived:
         return True
-    is_model = kind is type(sent_value) and hasattr(kind, "__pydantic_private__")
-    return is_model and equal(
-        [dict(sent_value), sent_value.__pydantic_private__],
-        [dict(decoded_value), decoded_value.__pydantic_private__],
-    )
+    if kind in (set, frozenset) and sent == arrived:
+        twins = {item: item for item in arrived}
+        return all(equal(item, twins[item]) for item in sent)
+    # A time with a named zone has no offset, so it equals the same time without a zone.
+    return bool(sent == arrived) and not (isinstance(sent, time) and sent.tzinfo and not arrived.tzinfo)
 
 
-def _find_lookalikes(sent: Any, arrived: Any) -> Iterator[str]:
-    """Describe how a value has become another one with the same JSON form, with the cure. It names no values."""
-    kind = type(arrived)
-    if isinstance(sent, time):
-        if sent.tzinfo is not None and sent.utcoffset() is None and getattr(arrived, "tzinfo", None) is None:
-            yield "a time arrives without its time zone. Pass a datetime, or the zone's name in another argument"
-    elif kind in (set, frozenset):
-        if not _PLAIN_TYPES.issuperset(map(type, arrived)):
-            twins = {item: item for item in arrived}
-            for item in sent:
-                yield from _find_lookalikes(item, twins.get(item))
-    elif (isinstance(sent, Enum) and isinstance(arrived, Enum)) or (
-        is_dataclass(type(sent)) and is_dataclass(kind)
-    ):
-        if not any(_is_same_class(base, kind) for base in type(sent).__mro__):
-            sent_name, name = (f"{each.__module__}.{each.__qualname__}" for each in (type(sent), kind))
-            yield f"{sent_name} arrives as {name}. Pass a value of the annotated type"
-        elif isinstance(sent, Enum) and sent.name != arrived.name:
-            yield f"a member of {kind.__name__} arrives as another. Give the members distinct JSON forms"
+def has_repeated_field(mapping: Any) -> bool:
+    """Return whether a mapping is a web framework's form, in which one key has several values."""
+    return hasattr(mapping, "getlist") and any(len(mapping.getlist(key)) > 1 for key in mapping)
 
 
-def _is_same_class(one: type, other: type) -> bool:
+def describe_change(sent: object, arrived: object) -> str:
+    """Name the types of two values that differ."""
+    sent_type, arrived_type = type(sent).__name__, type(arrived).__name__
+    return f"{sent_type} would arrive as {'a different ' * (sent_type == arrived_type)}{arrived_type}"
+
+
+def _is_same_class(one: object, other: object) -> bool:
     """Compare by name, because a class exists twice if its module is reloaded, or is both run and imported."""
-    modules = {one.__module__, other.__module__} - {"__main__", "__mp_main__"}
-    return one.__qualname__ == other.__qualname__ and len(modules) <= 1
+    modules = {type(one).__module__, type(other).__module__} - {"__main__", "__mp_main__"}
+    return type(one).__qualname__ == type(other).__qualname__ and len(modules) <= 1
 
 
-def check_conversion(value: object, json_value: object, reader: Reader, lookalikes: list[str]) -> str | None:
-    """Describe a type conversion that the annotation does not imply, or return ``None`` if there is none.
+@dataclass(frozen=True, slots=True)
+class Conversions:
+    """The ways in which a value may differ from what was sent.
 
-    Messages name types but never values, because they are logged.
-
-    Args:
-        value: the sender's value.
-        json_value: its parsed JSON form, which ``reader`` must accept.
-        reader: the reader of the annotation.
-        lookalikes: as for `equal`, which stops at the first difference.
-
-    Raises:
-        ValueError: bytes would arrive as base64 text, or two keys of a dict would become one.
+    Attributes:
+        round_trip: returns what a reader makes of a value's JSON form.
+        allows_tuples: whether a tuple may arrive as a list although no annotation asks for that.
     """
-    change = None
-    pending: list[tuple[Any, Any, Reader]] = [(value, json_value, reader)]
-    while pending:
-        sent_part, json_part, reader = pending.pop()
-        if type(sent_part) in (int, float):
-            continue
-        if reader is ANY_READER and not isinstance(sent_part, JSON_TYPES):
-            change = change or f"{type(sent_part).__name__} arrives as {type(json_part).__name__}"
-        if isinstance(sent_part, (Enum, time)):
-            lookalikes += _find_lookalikes(sent_part, arrived_part := reader(json_part))
-            if isinstance(arrived_part, Enum):
-                continue
-        while isinstance(sent_part, Enum):
-            sent_part = sent_part.value
-        if type(json_part) is str:
-            arrives_as_bytes = isinstance(reader(json_part), bytes)
-            if isinstance(sent_part, bytes) and not arrives_as_bytes:
-                raise ValueError("bytes would arrive as base64 text; annotate them as bytes, or decode them")
-            if arrives_as_bytes and not isinstance(sent_part, bytes):
-                change = change or f"{type(sent_part).__name__} is decoded as base64 and arrives as bytes"
-        elif type(json_part) is list:
-            pending.extend(zip(sent_part, json_part, map(reader.part, range(len(json_part))), strict=True))
-        elif type(json_part) is dict:
-            members: Any = sent_part if isinstance(sent_part, dict) else to_json(sent_part)
-            if len(members) != len(json_part):
-                raise ValueError("two keys of a dict are the same in JSON, such as 1 and '1'; use str keys")
-            if reader.part(KEYS) is ANY_READER and (
-                non_string_keys := [key for key in members if not isinstance(key, str)]
-            ):
-                change = change or f"a key of type {type(non_string_keys[0]).__name__} arrives as str"
-            pending.extend(
-                zip(members.values(), json_part.values(), map(reader.part, json_part), strict=True)
-            )
-    return change
 
+    round_trip: Callable[[Any, Reader], Any]
+    allows_tuples: bool
 
-def describe_changed_dataclass(
-    value: object, json_value: object, reader: Reader, decoded_value: object
-) -> str | None:
-    """Describe a dataclass that arrives as another class or with a changed field, with the cure, or return ``None``.
-
-    Like `check_conversion`, it names no values. It never raises, because such an argument is still sent.
-    """
-    try:
-        return next(_changed_fields(value, json_value, reader, decoded_value, None), None)
-    except Exception as error:  # the value is too deep to compare
-        reraise_if_interrupt(error)
-        return None
-
-
-def _changed_fields(
-    sent: Any, json_part: Any, reader: Reader, arrived: Any, change: str | None
-) -> Iterator[str]:
-    """Walk the sent and the decoded value together. ``change`` describes the innermost field that holds them."""
-    if sent is arrived or (type(sent) is type(arrived) is str and sent == arrived):
-        return
-    if is_dataclass(sent) and is_dataclass(arrived):
-        if type(sent) is not type(arrived):
-            yield from _find_lookalikes(sent, arrived)
-        for field in fields(sent):
-            name, subject = field.name, f"{type(sent).__name__}.{field.name} arrives with another value"
-            sent_field, arrived_field = getattr(sent, name, None), getattr(arrived, name, None)
-            if field.init:
-                change = f"{subject}, because __post_init__ and validators run again"
-                change += f". Make them safe to repeat{OR_STRICT}"
-                yield from _changed_fields(
-                    sent_field, json_part[name], reader.part(name), arrived_field, change
-                )
-            elif field.compare and _differs(sent_field, arrived_field):
-                yield f"{subject}, because a field with init=False is not sent. Remove init=False{OR_STRICT}"
-        return
-    if isinstance(sent, dict) and is_dataclass(arrived):  # the sender has not run its constructor
-        arrived, change = {name: getattr(arrived, name, None) for name in json_part}, None
-    if isinstance(sent, dict) and isinstance(arrived, dict) and arrived.keys() == json_part.keys():
-        for sent_item, (key, json_item) in zip(sent.values(), json_part.items(), strict=True):
-            yield from _changed_fields(sent_item, json_item, reader.part(key), arrived[key], change)
-        return
-    if isinstance(sent, list | tuple | set | frozenset):
-        is_aligned = isinstance(arrived, list | tuple) and len(arrived) == len(sent)
-        for index, (sent_item, json_item) in enumerate(zip(sent, json_part, strict=True)):
-            item_reader = reader.part(index)
-            item = arrived[index] if is_aligned else item_reader(copy.deepcopy(json_item))
-            yield from _changed_fields(sent_item, json_item, item_reader, item, change)
-        if is_aligned:
+    def check(self, sent: Any, arrived: Any, reader: Reader) -> None:
+        """Raise ``ValueError`` unless ``arrived``, which ``reader`` decoded, is ``sent`` or an allowed conversion."""
+        if equal(sent, arrived):
             return
-    if change and _differs(sent, arrived) and _differs(reader(json_part), arrived):
-        yield change
+        change = describe_change(sent, arrived)
+        is_json = isinstance(sent, list | dict) or (self.allows_tuples and isinstance(sent, tuple))
+        if reader is ANY_READER and not is_json:
+            raise ValueError(f"{change}; annotate its type, or convert it to a JSON type first")
+        if isinstance(sent, Enum) and (isinstance(arrived, Enum) or isinstance(sent, reader.enums)):
+            raise ValueError(
+                f"{change}, because both have the same JSON form; pass a member of the annotated enum, or annotate it "
+                f"as {type(sent).__name__} alone, with members whose JSON forms differ"
+            )
+        while isinstance(sent, Enum):
+            sent = sent.value
+        if isinstance(arrived, Enum):
+            return
+        if isinstance(sent, bytes) != isinstance(arrived, bytes):
+            raise ValueError(f"{change}, through base64; encode or decode it to match the annotation")
+        if is_dataclass(sent) and is_dataclass(arrived):
+            if not _is_same_class(sent, arrived):
+                raise ValueError(f"{change}; pass exactly the annotated class, or change the annotation")
+            self._check_fields(sent, arrived, reader)
+        elif isinstance(sent, dict) or is_dataclass(sent):
+            self._check_members(sent, arrived, reader)
+        elif isinstance(sent, list | tuple | set | frozenset):
+            for index, item in enumerate(sent):
+                part = reader.part(index)
+                is_ordered = isinstance(arrived, list | tuple)
+                self.check(item, arrived[index] if is_ordered else self.round_trip(item, part), part)
+        elif isinstance(sent, time) and sent.tzinfo and sent.utcoffset() is None:
+            raise ValueError(
+                "a time would arrive without its zone; pass a datetime, or the zone's name beside it"
+            )
+        elif isinstance(sent, type(arrived)) and not equal(sent, arrived):
+            raise ValueError(f"{change}, because its JSON form is less precise; pass it as text")
 
+    def _check_members(self, sent: Any, arrived: Any, reader: Reader) -> None:
+        sent = sent if isinstance(sent, dict) else to_json(sent)
+        if has_repeated_field(sent):
+            raise ValueError(f"{REPEATED_FIELD}, and annotate it as dict[str, list[str]]")
+        if not isinstance(
+            arrived, dict
+        ):  # the sender has not run the constructor, which may therefore change fields
+            arrived = {name: self.round_trip(value, reader.part(name)) for name, value in sent.items()}
+        if len(sent) != len(arrived):
+            raise ValueError("two keys of a dict are the same in JSON, such as 1 and '1'; use str keys")
+        for (key, value), (name, arrived_value) in zip(sent.items(), arrived.items(), strict=True):
+            if reader.part(KEYS) is ANY_READER and not isinstance(key, str):
+                raise ValueError(f"a key of type {type(key).__name__} would arrive as str; use str keys")
+            self.check(value, arrived_value, reader.part(name))
 
-def _differs(expected: object, arrived: object) -> bool:
-    """Return whether two values are known to differ. A NaN that arrives as a NaN does not."""
-    try:
-        return not equal(expected, arrived) and (expected == expected or arrived == arrived)
-    except Exception as error:  # a custom __eq__ failed, or the field refers back to its owner
-        reraise_if_interrupt(error)
-        return False
+    def _check_fields(self, sent: Any, arrived: Any, reader: Reader) -> None:
+        for field in fields(sent):
+            name, subject = field.name, f"{type(sent).__name__}.{field.name}"
+            sent_value, arrived_value = getattr(sent, name, None), getattr(arrived, name, None)
+            if not (field.init or field.compare) or equal(sent_value, arrived_value):
+                continue
+            if not field.init:
+                raise ValueError(
+                    f"{subject} would arrive with another value, because a field with init=False is not sent; "
+                    "remove init=False, or add compare=False if its value does not matter"
+                )
+            # Compare JSON forms too, because the constructor may set the fields of its parts that are not sent.
+            forms = (self.round_trip(sent_value, reader.part(name)), arrived_value)
+            if not (equal(*forms) or equal(*(self.round_trip(form, ANY_READER) for form in forms))):
+                raise ValueError(
+                    f"{subject} would arrive with another value, because __post_init__ and validators run again; "
+                    "make them safe to repeat"
+                )
+            try:
+                self.check(sent_value, arrived_value, reader.part(name))
+            except ValueError as error:
+                raise ValueError(f"in {subject}, {error}") from None

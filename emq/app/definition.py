@@ -35,7 +35,7 @@ class TaskDefinition(Generic[CallParams, EnqueueParams, R]):
         name: identifies the task in the payloads of its jobs.
         attempts, timeout_ms, backoff: the task's own settings; ``None`` means that the worker's setting applies.
         process: whether a worker runs the task in a child process.
-        strict: whether an argument that would not round-trip is rejected instead of converted.
+        strict: whether an argument is refused instead of converted to its annotated type.
     """
 
     def __init__(self, function: Callable[CallParams, Any], name: str | None = None, **options: Any) -> None:
@@ -95,8 +95,7 @@ class TaskDefinition(Generic[CallParams, EnqueueParams, R]):
 
         Raises:
             TypeError: the function does not accept these arguments, or an argument is not JSON serializable.
-            ValueError: an argument does not match its annotation, or would be corrupted. A strict task also rejects
-                an argument that would not round-trip.
+            ValueError: an argument would arrive neither as it is nor converted as its annotation asks.
         """
         return self.arguments.encode(args, kwargs)
 

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from functools import cached_property
+from functools import cached_property, partial
+from itertools import dropwhile
 from types import GenericAlias
-from typing import Any
+from typing import Annotated, Any
 
 from pydantic import AliasChoices, AliasPath, ConfigDict, PydanticUserError, TypeAdapter, ValidationError
 from pydantic_core import ArgsKwargs, to_json
@@ -42,19 +43,40 @@ class PydanticType:
 
     def read(self, json_value: object) -> Any:
         """Return the validated value of parsed JSON, or raise ``ValueError``."""
-        try:
-            # Strict models accept dates, UUIDs and tuples in their JSON form only when they parse the text themselves.
-            return self._adapter.validate_json(to_json([json_value]), by_alias=False, by_name=True)[0]
-        except ValidationError as error:
-            first_error = error.errors(include_url=False, include_input=False)[0]
-            field = ".".join(map(str, first_error["loc"][1:]))
-            raise ValueError(f"{field}: {first_error['msg']}" if field else first_error["msg"]) from None
+        # Strict models accept dates, UUIDs and tuples in their JSON form only when they parse the text themselves.
+        return _call(self._adapter.validate_json, to_json([json_value]), by_alias=False, by_name=True)[0]
+
+
+def validator_of(annotation: Any) -> Callable[[object], object]:
+    """Return a function that raises ``ValueError`` if a value breaks a constraint, and otherwise returns it as is."""
+    try:
+        adapter: TypeAdapter[Any] = TypeAdapter(annotation)
+    except (
+        PydanticUserError
+    ):  # pydantic does not know the type, but it can apply constraints such as a length
+        adapter = TypeAdapter(Annotated[Any, *annotation.__metadata__])
+
+    def validate(value: object) -> object:
+        _call(adapter.validate_python, value)
+        return value
+
+    return validate
+
+
+def _call(validate: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+    """Call one of pydantic's validators, and replace its error with one that does not quote the input."""
+    try:
+        return validate(*args, **kwargs)
+    except ValidationError as error:
+        first_error = error.errors(include_url=False, include_input=False)[0]
+        field = ".".join(map(str, dropwhile(lambda step: step == 0, first_error["loc"])))
+        raise ValueError(f"{field}: {first_error['msg']}" if field else first_error["msg"]) from None
 
 
 def constructor_of(kind: Any) -> Callable[..., object]:
     """Return a function that builds a pydantic dataclass from its fields, passed by name."""
     constructor = _ConstructorByName(kind)
-    return kind if kind.__pydantic_complete__ and not constructor.aliases else constructor
+    return partial(_call, kind if kind.__pydantic_complete__ and not constructor.aliases else constructor)
 
 
 class _ConstructorByName:

@@ -17,11 +17,13 @@ from functools import cache, partial
 from pathlib import Path, PurePath
 from typing import Any, NamedTuple, get_args, get_origin, get_type_hints
 from uuid import UUID
+from zoneinfo import ZoneInfo
 
 from ..support.interrupts import reraise_if_interrupt
 from .orm_rows import row_advice
 
 JSON_TYPES = (str, int, float, bool, type(None), list, dict)
+SCALAR_TYPES: frozenset[type] = frozenset([str, int, float, bool, type(None)])
 
 KEYS = None
 """Pass this to `Reader.part` to get the reader for a dict's keys."""
@@ -39,18 +41,20 @@ class Reader(NamedTuple):
         read: the conversion, which is only called with those types.
         part: returns the reader of a list's item by its index, of a dict's value by its key, or of a dict's `KEYS`.
         yielded_types: those of its ``json_types`` that it leaves to any other member of a union that accepts them.
+        enums: the enums whose members its annotation names.
     """
 
     json_types: Collection[type]
     read: Callable[[Any], Any]
     part: Callable[[Any], Reader] = lambda _: ANY_READER
     yielded_types: Collection[type] = ()
+    enums: tuple[type, ...] = ()
 
     def __call__(self, json_value: object) -> Any:
         """Return the converted value. A mismatch can raise any exception, because dataclasses may validate."""
         if type(json_value) not in self.json_types:
-            kinds = " or ".join(sorted(kind.__name__ for kind in self.json_types))
-            raise ValueError(f"must be {kinds}, not {json.dumps(json_value, ensure_ascii=False):.60}")
+            kinds = " or ".join(kind.__name__ for kind in JSON_TYPES if kind in self.json_types)
+            raise ValueError(f"its JSON form must be {kinds}, not {type(json_value).__name__}")
         return self.read(json_value)
 
 
@@ -71,7 +75,7 @@ class Parameters:
         for name, value in json_object.items():
             if name not in readers:
                 raise ValueError(f"{name!r:.60} is unexpected")
-            json_types, read, _, _ = readers[name]
+            json_types, read, _, _, _ = readers[name]
             try:
                 # This runs for every argument of every job, so skip `Reader.__call__` unless the type is wrong.
                 values[name] = read(value) if type(value) in json_types else readers[name](value)
@@ -91,6 +95,20 @@ class DecodedSequence(list[Any]):
 
     def __ne__(self, other: object) -> bool:
         return not self == other
+
+
+class ZonedText:
+    """Stands in parsed JSON for the text of a datetime whose zone is known."""
+
+    def __init__(self, text: str, zone: str) -> None:
+        self.value: datetime = in_zone(datetime.fromisoformat(text), zone)
+
+
+def in_zone(value: datetime, zone: str) -> datetime:
+    """Return the same instant in a named zone. A local time that a clock change skips stays as it was written."""
+    local = value.replace(tzinfo=ZoneInfo(zone))
+    readings = (each for each in (local, local.replace(fold=1)) if each.utcoffset() == value.utcoffset())
+    return next(readings, None) or value.astimezone(local.tzinfo)
 
 
 def to_json(value: object) -> object:
@@ -114,6 +132,16 @@ def to_json(value: object) -> object:
     raise TypeError(row_advice(type(value)) or f"{type(value).__name__} cannot be serialized here; {cure}")
 
 
+def _text_reader(name: str, parse: Callable[[str], object], *other_types: type) -> Reader:
+    def read(text: Any) -> object:
+        try:
+            return text.value if type(text) is ZonedText else parse(text)
+        except (ValueError, ArithmeticError):  # these errors may quote the text
+            raise ValueError(f"must be valid as {name}") from None
+
+    return Reader([str, *other_types], read)
+
+
 ANY_READER: Reader = Reader(JSON_TYPES, lambda json_value: json_value)
 _SCALARS: dict[object, Reader] = {
     Any: ANY_READER,
@@ -123,16 +151,17 @@ _SCALARS: dict[object, Reader] = {
     int: Reader([int], int),
     float: Reader([float, int], float),
     str: Reader([str], str),
-    bytes: Reader([str], partial(b64decode, validate=True)),
-    datetime: Reader([str], datetime.fromisoformat),
-    date: Reader([str], date.fromisoformat),
-    time: Reader([str], time.fromisoformat),
+    bytes: _text_reader("bytes", partial(b64decode, validate=True)),
+    datetime: _text_reader("a datetime", datetime.fromisoformat, ZonedText),
+    date: _text_reader("a date", date.fromisoformat),
+    time: _text_reader("a time", time.fromisoformat),
     timedelta: Reader([float, int], lambda seconds: timedelta(seconds=seconds)),
-    UUID: Reader([str], UUID),
-    Decimal: Reader([str], Decimal),
+    UUID: _text_reader("a UUID", UUID),
+    Decimal: _text_reader("a Decimal", Decimal),
     Path: Reader([str], Path),
 }
-_COLLECTIONS: dict[object, Callable[[list[Any]], object]] = {
+_QUALIFIERS = (typing.Required, typing.NotRequired, getattr(typing, "ReadOnly", typing.Required))
+_COLLECTIONS: dict[object, Callable[[Any], object]] = {
     list: list,
     abc.Sequence: DecodedSequence,
     set: set,
@@ -149,11 +178,13 @@ class _Scope(NamedTuple):
 
     records: dict[type, Parameters] | None
     constructor_of: Callable[[Any], Callable[..., object]]
+    validator_of: Callable[[Any], Callable[[object], object] | None]
 
 
 def reader(
     annotation: Any,
     constructor_of: Callable[[Any], Callable[..., object]] = lambda kind: kind,
+    validator_of: Callable[[Any], Callable[[object], object] | None] = lambda _: None,
     *,
     lazy: bool = False,
 ) -> Reader:
@@ -161,12 +192,13 @@ def reader(
 
     Args:
         constructor_of: returns the function that builds a dataclass or TypedDict from its fields, passed by name.
+        validator_of: returns the function that checks a decoded value of an ``Annotated`` type, if there is one.
         lazy: examine a dataclass only when one is read.
 
     Raises:
         UnsupportedType: it contains a type that this module does not know, or a union that is ambiguous in JSON.
     """
-    return _reader(annotation, _Scope(None if lazy else {}, constructor_of))
+    return _reader(annotation, _Scope(None if lazy else {}, constructor_of, validator_of))
 
 
 def _reader(annotation: Any, scope: _Scope) -> Reader:
@@ -174,6 +206,9 @@ def _reader(annotation: Any, scope: _Scope) -> Reader:
     type_args = get_args(annotation)
     origin = get_origin(annotation) or annotation
     if origin is typing.Annotated:
+        inner, validate = _reader(type_args[0], scope), scope.validator_of(annotation)
+        return inner._replace(read=lambda json_value: validate(inner.read(json_value))) if validate else inner
+    if origin in _QUALIFIERS:
         return _reader(type_args[0], scope)
     if origin in _SCALARS:
         return _SCALARS[origin]
@@ -182,25 +217,21 @@ def _reader(annotation: Any, scope: _Scope) -> Reader:
     if origin is typing.Literal or isinstance(annotation, EnumType):
         return _choice_reader(annotation)
     if origin in _COLLECTIONS or (origin is tuple and (not type_args or type_args[1:] == (...,))):
-        make_collection, item_reader = (
-            _COLLECTIONS.get(origin, tuple),
-            _reader(type_args[0] if type_args else Any, scope),
-        )
+        make: Callable[[Any], object] = _COLLECTIONS.get(origin, tuple)
+        item = _reader(type_args[0] if type_args else Any, scope)
         return Reader(
             [list],
-            lambda json_value: make_collection([item_reader(element) for element in json_value]),
-            lambda _: item_reader,
+            make if item is ANY_READER else lambda items: make([item(each) for each in items]),
+            lambda _: item,
         )
     if origin is tuple:
         return _tuple_reader([_reader(element, scope) for element in type_args])
     if origin in (dict, abc.Mapping) and (not type_args or type_args[0] is str):
-        key_reader, value_reader = (
-            (_SCALARS[str], _reader(type_args[1], scope)) if type_args else (ANY_READER, ANY_READER)
-        )
+        key, item = (_SCALARS[str], _reader(type_args[1], scope)) if type_args else (ANY_READER, ANY_READER)
         return Reader(
             [dict],
-            lambda json_value: {name: value_reader(element) for name, element in json_value.items()},
-            lambda name: key_reader if name is KEYS else value_reader,
+            dict if item is ANY_READER else lambda members: {name: item(members[name]) for name in members},
+            lambda name: key if name is KEYS else item,
         )
     if isinstance(annotation, type) and (is_dataclass(annotation) or typing.is_typeddict(annotation)):
         return (_lazy_record_reader if scope.records is None else _record_reader)(annotation, scope)
@@ -215,7 +246,8 @@ def _lazy_record_reader(kind: Any, scope: _Scope) -> Reader:
 def _record_reader(kind: Any, scope: _Scope) -> Reader:
     records = {} if scope.records is None else scope.records
     if kind not in records:
-        hints = get_type_hints(kind)
+        # A pydantic dataclass checks the constraints of its own fields.
+        hints = get_type_hints(kind, include_extras=not hasattr(kind, "__pydantic_validator__"))
         if is_dataclass(kind):
             init_fields = [field for field in fields(kind) if field.init]
             hints = {field.name: hints[field.name] for field in init_fields}
@@ -223,9 +255,7 @@ def _record_reader(kind: Any, scope: _Scope) -> Reader:
                 field.name for field in init_fields if field.default is field.default_factory is MISSING
             }
         else:  # __required_keys__ overlooks Required and NotRequired in postponed annotations
-            qualifiers = {
-                name: get_origin(hint) for name, hint in get_type_hints(kind, include_extras=True).items()
-            }
+            qualifiers = {name: get_origin(hint) for name, hint in hints.items()}
             required_names = {
                 name for name in kind.__required_keys__ if qualifiers[name] is not typing.NotRequired
             }
@@ -259,6 +289,7 @@ def _union_reader(readers: Collection[Reader]) -> Reader:
         lambda json_value: by_type[type(json_value)].read(json_value),
         lambda key: by_type[list if type(key) is int else dict].part(key),
         yielded.keys(),
+        tuple(enum for member in readers for enum in member.enums),
     )
 
 
@@ -289,12 +320,13 @@ def _choice_reader(annotation: Any) -> Reader:
             with contextlib.suppress(ValueError):
                 if isinstance(flags := annotation(json_value), Flag) and flags.value == json_value:
                     return flags
-        raise ValueError(f"must be one of {', '.join(map(repr, values)):.200}, not {json_value!r:.60}")
+        raise ValueError(f"must be one of {', '.join(map(repr, values)):.200}")
 
     # The types of the values decide whether a union is ambiguous. Stored payloads depend on that, because an ambiguous
     # union goes to pydantic, whose format differs.
     value_types = set(map(type, values))
-    return Reader(value_types | other_types, read, yielded_types=other_types - value_types)
+    enums = tuple({type(member) for member in members if isinstance(member, Enum)})
+    return Reader(value_types | other_types, read, yielded_types=other_types - value_types, enums=enums)
 
 
 def _is_json_of(value: Any, json_value: Any) -> bool:

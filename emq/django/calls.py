@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 from django.db.models import QuerySet
 
 from ..app.codec import dumps
+from ..app.conversions import REPEATED_FIELD, has_repeated_field
 from ..app.orm_rows import row_advice
 from ..errors import MalformedArgument, MalformedQueue
 from ..ids import is_valid
@@ -52,6 +53,9 @@ def as_sent(
     """Return a task's arguments as it will receive them. Raise ``TypeError`` or ``ValueError`` as `to_json` does."""
     if all(map(_is_plain, (*args, *kwargs, *kwargs.values()))):
         return [*args], {**kwargs}
+    for name, value in (*enumerate(args, 1), *kwargs.items()):
+        if _has_repeated_field(value):
+            raise MalformedArgument(f"argument {name!r} of task {path}: {REPEATED_FIELD}")
     try:
         sent_args, sent_kwargs = as_stored([args, kwargs])
     except TypeError as error:
@@ -60,6 +64,12 @@ def as_sent(
         )
         raise TypeError(f"invalid arguments for task {path}: {error}; {advice}") from None
     return sent_args, sent_kwargs
+
+
+def _has_repeated_field(value: object) -> bool:
+    if isinstance(value, Mapping):
+        return has_repeated_field(value) or any(map(_has_repeated_field, value.values()))
+    return isinstance(value, list | tuple) and any(map(_has_repeated_field, value))
 
 
 def _model_advice(value: object) -> str | None:

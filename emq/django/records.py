@@ -145,7 +145,7 @@ def _from_result(result: bytes) -> Record:
 
 
 def _from_row(row: dict[str, bytes]) -> Record:
-    task, arguments = parse_payload(row["payload"])
+    task, arguments, _ = parse_payload(row["payload"])
     call: Any = arguments["call"]
     record = Record(task, Call(**call))
     if "checkpoint" in row:

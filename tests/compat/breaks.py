@@ -55,6 +55,8 @@ BREAKS: list[Break] = [
             ),
         ),
     ),
+    Break(EMQ, "An argument that caused `emq.tasks.argument_changed`"),
+    Break(EMQ, "A form with a repeated field as an argument"),
     Break(EMQ, "`await task.run(job, arguments)`"),
     Break(EMQ, "`emq.HeldJob` in a `def` task"),
     Break(EMQ, "`emq.from_thread(job.source.enqueue(...))`"),

@@ -186,7 +186,6 @@ ADVICE = {
     "emq.server.eviction_enabled": "Change the policy, and move any cache to another server.",
     "emq.server.unavailable": "Restore the queue server. It is logged once per outage or refused step.",
     "emq.server.unsupported": "Upgrade or reconfigure the server as the message says.",
-    "emq.tasks.argument_changed": "Change the annotation, the argument or its class, as the message says.",
     "emq.tasks.calls_refused": "Read each handle's `refused`, correct the cause, and enqueue those calls again.",
     "emq.tasks.connection_discarded": "Nothing, unless it repeats. Then check the database.",
     "emq.tasks.name_repeated": "Give each task or schedule its own `name`, or use `functools.wraps` in a decorator.",
@@ -201,7 +200,6 @@ ADVICE = {
         " signature."
     ),
     "emq.tasks.option_not_boolean": "Convert text, such as an environment variable, to a boolean.",
-    "emq.tasks.unsupported_field": "Change the field's type, or install the `pydantic` extra.",
     "emq.tasks.waits_in_own_queue": "Use a flow, or move one of the tasks to another queue.",
     "emq.work.awaiting_change": "Fix the error above it, and save the file.",
     "emq.work.finishing": "Wait. Keep the service's stop timeout above the longest such job.",

@@ -136,7 +136,7 @@ def _load_script(path: str) -> ModuleType:
 def _run(runner: Runner, payload: bytes) -> bytes:
     try:
         with own_context():
-            work = runner.outcome(cast("Any", None), runner.read(parse_payload(payload)[1]))
+            work = runner.outcome(cast("Any", None), runner.read(*parse_payload(payload)[1:]))
             outcome = call_with_own_state(partial(asyncio.run if runner.task.is_async else run_now, work))
         return encode_returned(outcome)
     except BaseException as error:

@@ -110,7 +110,7 @@ class TaskHandler:
             return None
 
     def _read_call(self, payload: bytes) -> tuple[Runner, object]:
-        name, arguments = parse_payload(payload)
+        name, arguments, details = parse_payload(payload)
         if (runner := self.runners.get(name)) is None:
             if name in self._workload.unsupported:
                 raise self._refuse(self._workload.unsupported[name][1])
@@ -118,7 +118,7 @@ class TaskHandler:
                 f"unknown task {name!r:.80}; this worker has {', '.join(sorted(self.runners))}"
             )
         try:
-            return runner, runner.read(arguments)
+            return runner, runner.read(arguments, details)
         except ValueError as error:
             raise self._refuse(f"invalid arguments for task {name}: {error}") from error
 

@@ -46,7 +46,7 @@ class Runner:
     ) -> None:
         self.task = task
         self._workload = workload
-        self.read: Callable[[Any], Any] = task.parameters.read
+        self.read: Callable[[Any, Any], Any] = task.arguments.read
         self._subject = f"task {task.name}"
         backoff = None if task.backoff is None else _with_unit_check(task.backoff, self._subject)
         policy = JobPolicy(task.attempts, task.timeout_ms, backoff)

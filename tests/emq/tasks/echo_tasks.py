@@ -4,8 +4,6 @@ import json
 
 import emq
 
-WARNING = "emq.tasks.argument_changed"
-
 
 def echo(annotation, release=emq, **options):
     def function(value): ...
@@ -15,4 +13,7 @@ def echo(annotation, release=emq, **options):
 
 
 def decode(task, payload):
-    return task.parameters.read(json.loads(payload)["arguments"])["value"]
+    call = json.loads(payload)
+    if isinstance(task, emq.AppTask):
+        return task.arguments.read(call["arguments"], call.get("details"))["value"]
+    return task.parameters.read(call["arguments"])["value"]  # a task of the previous release

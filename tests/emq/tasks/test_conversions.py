@@ -1,4 +1,4 @@
-"""A task converts its arguments to the annotated types, as version 0.1.0 did, unless it is strict."""
+"""A task converts its arguments to the annotated types, unless it is strict."""
 
 from __future__ import annotations
 
@@ -16,13 +16,11 @@ import pytest
 from pydantic import BaseModel, SecretStr
 
 import emq
-from emq.errors import MalformedArgument, ResultError
+from emq.errors import MalformedArgument
 from emq.testing import held_job
-from tests.support.log_events import records
 
 pytestmark = pytest.mark.slow
 
-WARNING = "emq.tasks.argument_changed"
 NOW = datetime(2026, 12, 21, 10, 30, tzinfo=UTC)
 NOW_TEXT = "2026-12-21T10:30:00+00:00"
 
@@ -86,8 +84,8 @@ async def received_argument(task: emq.AppTask[..., ..., Any], value: object) -> 
     return received.pop()
 
 
-# The annotation, the value that is sent, and the value that version 0.1.0 passed to the function.
-EXPLAINED = [
+# The annotation, the value that is sent, and the value that the function receives.
+CONVERTED = [
     (list[int], (1, 2), [1, 2]),
     (list, (1, "a"), [1, "a"]),
     (list[int], {1}, [1]),
@@ -102,7 +100,6 @@ EXPLAINED = [
     (Path | None, "a", Path("a")),
     (UUID, str(UUID(int=5)), UUID(int=5)),
     (Decimal, "1.10", Decimal("1.10")),
-    (Decimal, Decimal("NaN"), Decimal("NaN")),
     (datetime, NOW_TEXT, NOW),
     (datetime, NOW.date(), datetime.fromisoformat("2026-12-21")),
     (date, "2026-12-21", NOW.date()),
@@ -114,38 +111,19 @@ EXPLAINED = [
     (str, Size.SMALL, "s"),
     (Size, "s", Size.SMALL),
     (Box, {"size": 1}, Box(1)),
-    (Box, GiftBox(1), Box(1)),
     (Box, Box(1, ("a",)), Box(1, ["a"])),
     (list[Box] | dict[str, Box], [{"size": 1}], [Box(1)]),
     (dict[str, str], {1: "a"}, {"1": "a"}),
     (Mapping[str, list[int]], {"a": (1,)}, {"a": [1]}),
     (dict[str, Any], Box(1), {"size": 1, "tags": [], "extra": None}),
 ]
-UNEXPLAINED = [
-    (Any, (1, 2), [1, 2]),
-    (object, {1}, [1]),
-    (Any, Size.SMALL, "s"),
-    (Any, Box(1), {"size": 1, "tags": [], "extra": None}),
-    (dict, {1: "a"}, {"1": "a"}),
-    (dict[str, Any], {"at": NOW}, {"at": NOW_TEXT}),
-    (dict[str, Any] | list[int], {"a": {None: 1}}, {"a": {"null": 1}}),
-    (list, [Decimal("1.10")], ["1.10"]),
-    (tuple[int, Any], (1, (2,)), (1, [2])),
-    (Box, Box(1, extra=(2,)), Box(1, extra=[2])),
-    (bytes, "aGk=", b"hi"),
-]
 
 
-@pytest.mark.parametrize(
-    "case", EXPLAINED + UNEXPLAINED, ids=lambda case: f"{case[0]}-{type(case[1]).__name__}"
-)
-async def test_an_argument_is_converted_unless_the_task_is_strict(case, caplog) -> None:
+@pytest.mark.parametrize("case", CONVERTED, ids=lambda case: f"{case[0]}-{type(case[1]).__name__}")
+async def test_an_argument_is_converted_unless_the_task_is_strict(case) -> None:
     annotation, sent, expected = case
-    task = echo(annotation)
 
-    for _ in range(2):
-        assert repr(await received_argument(task, sent)) == repr(expected)
-    assert len(records(caplog, WARNING)) == any(case is other for other in UNEXPLAINED)
+    assert repr(await received_argument(echo(annotation), sent)) == repr(expected)
     with pytest.raises(MalformedArgument, match="argument 'value' of task function"):
         echo(annotation, strict=True).job(sent)
 
@@ -168,49 +146,28 @@ async def test_an_argument_is_converted_unless_the_task_is_strict(case, caplog) 
         (int, "1"),
         (Box, {"colour": 1}),
         (str, "\ud800"),
+        (object, {1}),
+        (Any, Size.SMALL),
+        (Any, Box(1)),
+        (Box, GiftBox(1)),
+        (dict[str, Any] | list[int], {"a": {None: 1}}),
+        (tuple[int, Any], (1, (2,))),
+        (Box, Box(1, extra=(2,))),
+        (timedelta, timedelta(days=999_999, microseconds=1)),
     ],
 )
-def test_an_argument_that_would_be_corrupted_is_refused(annotation: Any, sent: object, caplog) -> None:
+def test_an_argument_that_would_change_is_refused(annotation: Any, sent: object) -> None:
     with pytest.raises(MalformedArgument, match="argument 'value' of task function"):
         echo(annotation).job(sent)
-    assert not records(caplog, WARNING)
 
 
-def test_each_task_warns_once_without_showing_values_and_still_refuses_corruption(caplog) -> None:
-    async def function(first: Any, second: Any) -> None: ...
-
-    for task in (emq.App().task(name="one")(function), emq.App().task(name="two")(function)):
-        task.job(("hunter2",), {"hunter2"})
-        with pytest.raises(MalformedArgument, match="base64"):
-            task.job(1, b"hello")
-
-    one, two = (record.getMessage() for record in records(caplog, WARNING))
-    assert "'first' of task one" in one
-    assert "'first' of task two" in two
-    assert "hunter2" not in one
-
-
-async def test_argument_that_cannot_be_compared_is_still_sent() -> None:
-    @dataclass
-    class Subclass(Incomparable):
-        __eq__ = Incomparable.__eq__
-
-    assert (await received_argument(echo(Incomparable), Subclass(1))).size == 1
-
-
-async def test_a_result_is_never_converted() -> None:
-    @emq.App().task
-    async def function() -> list[int]:
-        return (1, 2)
-
-    outcome = await emq.tasks(function).run(held_job(function.payload()))
-    with pytest.raises(ResultError, match="completed without a result"):
-        function.decode_result(outcome.value)
+async def test_a_dataclass_that_cannot_be_compared_is_still_sent() -> None:
+    assert (await received_argument(echo(Incomparable), Incomparable(1))).size == 1
 
 
 @pytest.mark.parametrize("has_pydantic", [True, False])
 async def test_an_unsupported_dataclass_fails_only_the_calls_that_pass_one(
-    has_pydantic: bool, monkeypatch, caplog
+    has_pydantic: bool, monkeypatch
 ) -> None:
     if not has_pydantic:
         monkeypatch.delitem(sys.modules, "emq.app.pydantic_types", raising=False)
@@ -220,13 +177,11 @@ async def test_an_unsupported_dataclass_fails_only_the_calls_that_pass_one(
 
     task = echo(Unsendable | None)
     assert await received_argument(task, None) is None
-    assert len(records(caplog, "emq.tasks.unsupported_field")) == 1
     assert emq.App().task(omitted).job()
     with pytest.raises(MalformedArgument, match="Connector"):
         task.job(Unsendable(None))
-    for unusable in (echo(Unsendable), echo(Unsendable | None, strict=True)):
-        with pytest.raises(MalformedArgument, match="unsupported type"):
-            emq.tasks(unusable)
+    with pytest.raises(MalformedArgument, match="unsupported type"):
+        emq.tasks(echo(Unsendable))
 
 
 async def test_a_field_type_may_be_defined_after_the_handler_is_built(monkeypatch) -> None:

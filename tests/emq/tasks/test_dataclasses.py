@@ -1,4 +1,4 @@
-"""A dataclass or model arrives equal, or its enqueue warns, or it is refused."""
+"""A dataclass or model arrives equal, or it is refused."""
 
 import dataclasses
 import itertools
@@ -16,8 +16,7 @@ from pydantic_core import ArgsKwargs
 
 import emq
 from emq.errors import MalformedArgument
-from tests.emq.tasks.echo_tasks import WARNING, decode, echo
-from tests.support.log_events import records
+from tests.emq.tasks.echo_tasks import decode, echo
 from tests.support.releases import OLD, import_emq, require
 
 CAMEL = ConfigDict(alias_generator=to_camel)
@@ -26,7 +25,6 @@ serial_numbers = itertools.count()
 
 def send(annotation, value):
     task = echo(annotation)
-    task.payload(value)  # a task warns only once
     return decode(task, task.payload(value))
 
 
@@ -103,12 +101,11 @@ class Order:
             line.position = position
 
 
-def test_a_dataclass_with_aliases_arrives_whole(caplog):
+def test_a_dataclass_with_aliases_arrives_whole():
     values = [Purge(userId=7, dryRun=True), NightlyPurge(userId=7), Swapped(left=1), Translated(user=7)]
     for value in values:
         assert send(type(value), value) == value
     assert decode(echo(Deferred), '{"arguments": {"value": {"user_id": 7}}}').user_id == 7
-    assert not records(caplog, WARNING)
 
 
 def test_an_aliased_value_that_fails_validation_is_refused():
@@ -166,14 +163,13 @@ def test_a_job_whose_aliased_value_fails_validation_only_in_the_worker_does_not_
     assert not ran
 
 
-def test_a_default_that_would_fail_validation_still_arrives(caplog):
+def test_a_default_that_would_fail_validation_still_arrives():
     @pydantic.dataclasses.dataclass(config=CAMEL)
     class Search:
         limit: int
         search_text: str = Field(default_factory=lambda: "", min_length=1)
 
     assert send(Search, Search(limit=5)) == Search(limit=5)
-    assert not records(caplog, WARNING)
 
 
 @pytest.mark.parametrize("strict", [False, True])
@@ -192,15 +188,18 @@ def test_a_dataclass_whose_constructor_needs_an_alias_arrives_equal(strict):
         (Upload, Upload("hunter2"), "Upload.path"),
         (Tagged, Tagged([]), "Tagged.tags"),
         (Order, {"lines": [], "upload": Upload("a")}, "Upload.path"),
-        (Upload, {"path": "a"}, None),
-        (Order, Order((Line(Decimal("NaN")), Line("1.10"))), None),
     ],
 )
-def test_a_field_that_changes_is_named_once_and_a_conversion_is_not(annotation, value, changed, caplog):
-    send(annotation, value)
+def test_a_field_that_would_change_is_refused_by_name(annotation, value, changed):
+    with pytest.raises(MalformedArgument, match=changed) as refusal:
+        send(annotation, value)
+    assert "hunter2" not in str(refusal.value)
 
-    messages = [record.getMessage() for record in records(caplog, WARNING)]
-    assert [changed in message and "hunter2" not in message for message in messages] == [True] * bool(changed)
+
+def test_a_constructor_may_change_a_dict_and_a_field_may_be_converted():
+    assert send(Upload, {"path": "a"}).path == "uploads/a"
+    order = send(Order, Order((Line(Decimal("NaN")), Line("1.10"))))
+    assert [repr(line.price) for line in order.lines] == ["Decimal('NaN')", "Decimal('1.10')"]
 
 
 FIELD_TYPES = [(int, 0, 7), (bool, False, True), (str, "", "a.png"), (Decimal, Decimal(0), Decimal("1.10"))]
@@ -280,7 +279,7 @@ def payload_or_none(task, value):
 @pytest.mark.parametrize(
     "seed", [0, *(pytest.param(seed, marks=pytest.mark.thorough) for seed in range(1, 4))]
 )
-def test_a_random_value_arrives_equal_or_warns_or_is_refused_and_the_previous_release_agrees(seed, caplog):
+def test_a_random_value_arrives_equal_in_both_releases_or_is_refused(seed):
     require(OLD)
     rng, previous, outcomes = random.Random(seed), import_emq(OLD), Counter()
     for _ in range(80 if seed == 0 else 200):
@@ -289,18 +288,14 @@ def test_a_random_value_arrives_equal_or_warns_or_is_refused_and_the_previous_re
         strict = rng.random() < 0.2
         task, old_task = echo(annotation, strict=strict), echo(annotation, previous, strict=strict)
         old_payload = payload_or_none(old_task, value)
-        caplog.clear()
 
         if (payload := payload_or_none(task, value)) is None:
-            assert old_payload is None, (value, traits)
-            outcomes["refused"] += 1
+            assert old_payload is None or decode(old_task, old_payload) != value, (value, traits)
+            outcomes["refused" if old_payload is None else "was changed"] += 1
             continue
-        # Both releases store the same text, so decoding it with each covers both directions.
-        assert old_payload in (payload, None), (value, traits)
-        is_equal = decode(task, payload) == value
-        assert (decode(old_task, payload) == value) == is_equal, (value, traits)
-        assert len(records(caplog, WARNING)) == (not is_equal), (value, traits)
-        assert is_equal or traits & {"serial", "prefix", "validator"}, (value, traits)
-        outcomes["equal" if is_equal else "warned"] += 1
+        # Both releases store the same arguments, so decoding them with each covers both directions.
+        assert old_payload is None or payload.startswith(old_payload[:-1]), (value, traits)
+        assert decode(task, payload) == decode(old_task, payload) == value, (value, traits)
+        outcomes["equal"] += 1
 
-    assert outcomes.keys() == {"refused", "warned", "equal"}
+    assert outcomes.keys() == {"refused", "was changed", "equal"}

@@ -12,8 +12,7 @@ from uuid import UUID
 import pytest
 
 from emq.errors import MalformedArgument
-from tests.emq.tasks.echo_tasks import WARNING, decode, echo
-from tests.support.log_events import records
+from tests.emq.tasks.echo_tasks import decode, echo
 from tests.support.releases import OLD, import_emq, require
 
 
@@ -68,7 +67,7 @@ MEMBERS = [*Plan, Vat.FULL, Size.SMALL, Access.READ | Access.WRITE, Access(0), M
 
 
 @pytest.mark.parametrize("member", MEMBERS, ids=str)
-def test_a_member_arrives_as_an_argument_and_as_a_result(member, caplog):
+def test_a_member_arrives_as_an_argument_and_as_a_result(member):
     kind = type(member)
     strict, converted, optional = echo(kind, strict=True), echo(list[kind]), echo(kind | None)
     strict.function.__annotations__["return"] = kind
@@ -81,7 +80,6 @@ def test_a_member_arrives_as_an_argument_and_as_a_result(member, caplog):
     ]
 
     assert [(type(each), each) for each in arrived] == [(kind, member)] * 4
-    assert not records(caplog, WARNING)
 
 
 def test_a_set_s_member_arrives_in_whichever_order_another_process_has_listed_it():

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import pickle
+import re
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -187,15 +188,10 @@ def test_supported_value_round_trips(annotation: Any, value: object) -> None:
     [
         (str, b"hello"),
         (bytes, "aGVsbG8="),
-        (str, Path("/tmp")),
         (str, "\ud800"),
         (int, True),
         (int, None),
-        (float, 2**70 + 1),
         (float, float("nan")),
-        (datetime, NOW.date()),
-        (list[int], (1, 2)),
-        (Any, (1, 2)),
         (Any, {1: "a"}),
         (Any, LINE),
         (dict[str, Any], {"at": NOW}),
@@ -214,6 +210,23 @@ def test_a_value_that_would_change_is_refused(annotation: Any, value: object) ->
     assert "hunter2" not in str(refusal.value)
     with pytest.raises(ResultError, match="completed without a result: the result of task function"):
         as_result(annotation, value)
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value", "arrived"),
+    [
+        (Any, (640, 480), [640, 480]),
+        (dict, {"sizes": [(640, Point(1, 2))]}, {"sizes": [[640, [1, 2]]]}),
+        (list[int], (1, 2), [1, 2]),
+        (str, Path("/tmp"), "/tmp"),
+        (float, 2**70 + 1, float(2**70)),
+        (datetime, NOW.date(), datetime.fromisoformat("2026-12-21")),
+    ],
+)
+def test_a_result_is_converted_where_a_strict_task_refuses_the_argument(annotation, value, arrived) -> None:
+    assert repr(as_result(annotation, value)) == repr(arrived)
+    with pytest.raises(MalformedArgument, match="argument 'value' of task function"):
+        echo(annotation).payload(value)
 
 
 def test_decoded_sequence_compares_equal_to_the_list_or_tuple_that_was_sent() -> None:
@@ -260,18 +273,18 @@ def test_payload_of_version_0_1_0_still_decodes() -> None:
 @pytest.mark.parametrize(
     ("annotation", "loaded", "message"),
     [
-        (int, True, "must be int, not true"),
-        (int, 1.0, "must be int, not 1.0"),
-        (float, "1", 'must be float or int, not "1"'),
-        (str | None, 1, "must be NoneType or str, not 1"),
-        (Size, "m", "must be one of 's', 2, not 'm'"),
-        (Literal[1], 2, "must be one of 1, not 2"),
-        (datetime, "noon", "noon"),
-        (list[int], ["a"], 'must be int, not "a"'),
+        (int, True, "must be int, not bool"),
+        (int, 1.0, "must be int, not float"),
+        (float, "1", "must be int or float, not str"),
+        (str | None, 1, "must be str or NoneType, not int"),
+        (Size, "m", "must be one of 's', 2"),
+        (Literal[1], 2, "must be one of 1"),
+        (datetime, "noon", "must be valid as a datetime"),
+        (list[int], ["a"], "must be int, not str"),
         (tuple[int, str], [1], "must have 2 items, not 1"),
         (Page, {"text": "a"}, "'at' is missing"),
         (Page, {"text": "a", "at": NOW.isoformat(), "colour": 1}, "'colour' is unexpected"),
-        (Page, {"text": "a", "at": 5}, "'at': must be str, not 5"),
+        (Page, {"text": "a", "at": 5}, "'at': its JSON form must be str, not int"),
         (Line, {"sku": "a"}, "price: Field required"),
     ],
 )
@@ -367,9 +380,12 @@ def test_arbitrary_value_round_trips_or_is_refused_by_the_sender(case: tuple[Any
     annotation, value = case
     try:
         echo(annotation).payload(value)
-    except (TypeError, ValueError):
-        with pytest.raises(ResultError, match="completed without a result"):
-            as_result(annotation, value)
+    except (TypeError, ValueError) as refusal:
+        if "strict=True" not in str(refusal) and not re.search(
+            "(tuple|Point) would arrive as list", str(refusal)
+        ):
+            with pytest.raises(ResultError, match="completed without a result"):
+                as_result(annotation, value)
     else:
         assert as_argument(annotation, value) == value
         assert as_result(annotation, value) == value

@@ -34,10 +34,11 @@ def outcome(function, *args, **kwargs) -> object:
 
 @pytest.mark.parametrize("annotation", ANNOTATIONS, ids=str)
 def test_scalars_are_encoded_as_if_they_were_checked(annotation: Any) -> None:
-    codec = Codec(annotation, "a value")
+    codec, checking = (Codec(annotation, "a value", "value") for _ in range(2))
+    checking._scalar_types, checking._is_json = frozenset(), False
 
     for index, value in enumerate(VALUES):
-        assert outcome(codec.encode, value) == outcome(codec._encode_and_check, value), index
+        assert outcome(codec.encode, value) == outcome(checking.encode, value), index
 
 
 @pytest.mark.parametrize(

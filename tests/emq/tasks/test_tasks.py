@@ -224,7 +224,7 @@ async def test_payload_that_is_not_a_task_call_is_dead_lettered(payload: str | b
         ('{"task":"burn_letter","arguments":{}}', "unknown task 'burn_letter'; this worker has send_letter"),
         ('{"task":"send_letter","arguments":{}}', "invalid arguments for task send_letter: 'to' is missing"),
         ('{"task":"send_letter","arguments":{"to":"Ada","cc":"Bert"}}', "'cc' is unexpected"),
-        ('{ "arguments": {"to": 7}, "task": "send_letter" }', "'to': must be str, not 7"),
+        ('{ "arguments": {"to": 7}, "task": "send_letter" }', "'to': its JSON form must be str, not int"),
     ],
 )
 async def test_call_that_this_worker_cannot_handle_is_retried_and_logged_once(
@@ -249,7 +249,7 @@ async def test_value_error_raised_by_a_task_is_not_treated_as_an_argument_error(
 def test_an_invalid_call_is_refused_by_the_sender() -> None:
     with pytest.raises(TypeError, match="task send_letter: missing a required argument"):
         send_letter.job()
-    with pytest.raises(ValueError, match=r'copies.*must be int, not "two"'):
+    with pytest.raises(ValueError, match=r"copies.*must be int, not str"):
         send_letter.job("Ada", copies="two")
     with pytest.raises(TypeError, match="complex"):
         send_letter.job(1j)

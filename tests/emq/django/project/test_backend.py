@@ -16,6 +16,7 @@ from django.contrib.contenttypes.models import ContentType
 from django.core import checks
 from django.core.management import CommandError, call_command
 from django.db import connection
+from django.http import QueryDict
 from django.template import Context, Engine
 from django.utils import timezone
 from django.utils.safestring import SafeString
@@ -279,6 +280,19 @@ def test_arguments_and_return_values_are_what_json_makes_of_them(value):
 
     for stored in (positional, keywords["a"], as_stored(value)):
         assert (type(stored), stored) == (type(expected), expected)
+
+
+def test_a_form_with_a_repeated_field_is_refused_and_its_remedy_keeps_every_value():
+    form = QueryDict("tag=hunter2&tag=b")
+
+    for args, kwargs, name in (([form], {}, "1"), ([], {"a": {"forms": [form]}}, "'a'")):
+        with pytest.raises(
+            MalformedArgument, match=rf"argument {name} of .*dict\(form.lists\(\)\)"
+        ) as refusal:
+            tasks.add.enqueue(*args, **kwargs)
+        assert "hunter2" not in str(refusal.value)
+    assert tasks.add.enqueue(dict(form.lists())).args == [{"tag": ["hunter2", "b"]}]
+    assert tasks.add.enqueue(QueryDict("tag=a")).args == [{"tag": "a"}]
 
 
 def test_a_number_that_json_refuses_is_not_stored():
