@@ -70,7 +70,7 @@ def restore(value: Any, details: Any) -> Any:
     return value
 
 
-def _parts(value: Any) -> dict[Any, Any]:
+def _parts(value: object) -> dict[Any, Any]:
     if isinstance(value, dict):
         return value
     if isinstance(value, list | tuple | set | frozenset | deque):

@@ -171,6 +171,8 @@ def require_async(function: object, name: str) -> None:
         raise MalformedArgument(
             f"{name} must be an async function, not {function!r:.80}: define it with `async def`, "
             "and run blocking code with `await asyncio.to_thread(...)`"
+            + ". To run an app's tasks, pass emq.tasks(app)"
+            * (name == "handler")
         )
 
 

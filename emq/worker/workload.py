@@ -47,6 +47,7 @@ class Workload:
         marks_start: whether the handler calls `emq.worker.slots.start_with` to mark its own jobs.
         in_test_thread: runs a blocking call in the only thread that sees a test's transaction.
         refusal_for: returns why the handler cannot run a job, if it can tell in advance.
+        refuse: logs a reason for which no job can run, and returns the outcome that keeps a job for another worker.
         report_death: is told the queue, the id and the fencing token of each job that the worker has dead-lettered.
         log_setup: logs what the tasks' framework found at startup. `emq work` calls it once it has set up logging.
         on_stop: frees the handler's resources, such as child processes, when its worker stops.
@@ -68,6 +69,7 @@ class Workload:
     marks_start: bool = False
     in_test_thread: RunBlocking | None = None
     refusal_for: Callable[[Claim], Unrunnable | None] = lambda _: None
+    refuse: Callable[[str], Exception] = MalformedArgument
     report_death: Callable[[Queue, str, int], Awaitable[None]] | None = None
     log_setup: Callable[[], None] = lambda: None
     on_stop: Callable[[], Awaitable[None]] | None = None
@@ -85,7 +87,7 @@ class Workload:
     if not TYPE_CHECKING:
 
         def __call__(self, *args: object, **kwargs: object) -> None:
-            raise MalformedArgument(
+            raise self.refuse(
                 "emq.tasks(...) cannot be called or wrapped, because the worker must read its outbox, schedules and "
                 "limits: pass it to the worker itself, and turn the wrapper into emq.App(middleware=[...])"
             )

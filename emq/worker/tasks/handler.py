@@ -51,7 +51,7 @@ class TaskHandler:
     def attach(self) -> Workload:
         """Make this the handler of its workload, and return the workload."""
         workload = self._workload
-        workload.run, workload.refusal_for = self.run, self._refusal_for
+        workload.run, workload.refusal_for, workload.refuse = self.run, self._refusal_for, self._refuse
         workload.policy_for = self._policy_for if self.has_policies() else None
         return workload
 

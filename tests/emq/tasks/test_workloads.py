@@ -11,7 +11,7 @@ import pytest
 import emq
 from emq.opentelemetry import trace_jobs
 from emq.support.trace_context import ENVELOPE_PREFIX
-from emq.testing import held_job, run_until_empty
+from emq.testing import run_until_empty
 from emq.worker.settling import endings
 from tests.emq.core.makers import Maker
 from tests.emq.runtime.conftest import expire_lease
@@ -38,11 +38,25 @@ def greeter(greeted: list[str], name: str = "greet", **options) -> emq.AppTask:
     return greet
 
 
-def test_calling_a_workload_raises_an_error_that_recommends_middleware():
+async def test_a_wrapped_workload_keeps_its_jobs_and_recommends_middleware(make: Maker, monkeypatch, caplog):
+    monkeypatch.setattr(endings, "UNRUNNABLE_DELAY_MS", (600_000, 600_000))
     task = greeter([])
+    workload, id = emq.tasks(task), await make.waiting(task.payload("Ada").encode())
 
-    with pytest.raises(emq.MalformedArgument, match="middleware"):
-        emq.tasks(task)(held_job(task.payload("Ada")))
+    async def wrapper(job):
+        return await workload(job)
+
+    worker = emq.Worker(make.jobs, wrapper)
+    await worker.run(until_empty=True)
+
+    assert (worker.stats.delayed, worker.stats.retried) == (1, 0)
+    assert await make.jobs.admin.state(id) == "scheduled"
+    assert "middleware" in caplog.text
+
+
+async def test_an_app_is_refused_as_a_handler_with_the_remedy(jobs):
+    with pytest.raises(emq.MalformedArgument, match=r"emq\.tasks\(app\)"):
+        emq.Worker(jobs, emq.App())
 
 
 async def test_a_workload_is_refused_as_a_batch_handler(jobs):
