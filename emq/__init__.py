@@ -26,8 +26,8 @@ If that module is ``letters``, ``emq work letters:app`` runs the job. Start with
 The other names are the types that an app returns, and the low-level API for queues, raw payloads and workers.
 `emq.errors` has every exception, and `emq.testing` the pytest fixtures.
 
-Pass every duration as a `timedelta`. A plain number also works. It means milliseconds if the parameter's name ends in
-``_ms`` and in a backoff function, and otherwise seconds.
+Pass every duration as a `timedelta`. A plain number means milliseconds in a parameter whose name ends in ``_ms``, and
+seconds in an option such as ``timeout``. A positional delay, as in ``Again(30)``, must not be a number other than 0.
 """
 
 from importlib import import_module

@@ -9,123 +9,165 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import TypeAlias, TypeVar
 
-from .durations import Milliseconds, as_ms, last_backoff_ms, may_mean_seconds, warn_of_unit
-from .errors import EmqError, HandshakeRefused, ServerRefused, Uncertain, Unreachable, reason_of
+from .durations import Milliseconds, Span, as_ms, is_span, one_duration
+from .errors import (
+    EmqError,
+    HandshakeRefused,
+    MalformedArgument,
+    ServerRefused,
+    Uncertain,
+    Unreachable,
+    reason_of,
+)
 from .results import Refused
+from .support.digits import short_repr
+from .support.signatures import accepts
 
 T = TypeVar("T")
 
-Backoff: TypeAlias = Callable[[int], int]
-"""Maps the number of attempts so far (at least 1) to the delay before the next attempt, in milliseconds."""
-
 _MAX_DOUBLINGS = 40
+_MAX_CHECKED_ATTEMPTS = 20
 
 
-class _NamedBackoff:
-    """A backoff function with a readable repr, so that the options that contain it print legibly."""
+class CheckedBackoff:
+    """A backoff whose unit is known: calling it with a number of attempts returns milliseconds.
 
-    def __init__(self, name: str, delay_ms: Backoff, *durations: object) -> None:
-        self._doubtful_ms = next(filter(may_mean_seconds, durations), None)
+    It prints and compares by its name, so that the options that contain it do too.
+    """
+
+    def __init__(self, name: str, function: Callable[[int], int]) -> None:
         self._name = name
-        self._delay_ms = delay_ms
+        self._function = function
 
     def __call__(self, attempts: int) -> int:
-        last_backoff_ms.set(delay_ms := self._delay_ms(attempts))
-        return delay_ms
+        return self._function(attempts)
 
     def __repr__(self) -> str:
         return self._name
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, _NamedBackoff) and self._name == other._name
+        return isinstance(other, CheckedBackoff) and self._name == other._name
 
     def __hash__(self) -> int:
         return hash(self._name)
 
 
-def fixed(ms: Milliseconds) -> Backoff:
-    """Return a backoff that always waits ``ms`` milliseconds.
+Backoff: TypeAlias = CheckedBackoff | Callable[[int], Span]
+"""One of emq's backoffs, or a function from the number of attempts so far (at least 1) to a ``timedelta``."""
+
+
+def check_backoff(function: Backoff) -> CheckedBackoff:
+    """Return a backoff in the form that workers call. An application's own function is called now, to see its unit.
+
+    A worker could not refuse the function later, because the job that has just failed needs some delay.
 
     Raises:
-        ValueError: ``ms`` is negative.
+        MalformedArgument: ``function`` is not a function of one argument, or it returns something other than a `Span`.
     """
-    delay_ms = as_ms(ms, "a backoff")
+    if isinstance(function, CheckedBackoff):
+        return function
+    if not callable(function) or not accepts(function, 1):
+        raise MalformedArgument(
+            "backoff must be a function that takes the number of attempts and returns a timedelta, "
+            f"or one such as emq.fixed(timedelta(seconds=5)), not {function!r:.60}"
+        )
+    for attempts in range(1, _MAX_CHECKED_ATTEMPTS + 1):
+        try:
+            delay = function(attempts)
+        except Exception:  # the function may need something that exists only once a worker runs
+            break
+        if not is_span(delay):
+            raise MalformedArgument(
+                f"a backoff function must return a duration with a unit, not {short_repr(delay)}: "
+                "return timedelta(seconds=...) or timedelta(milliseconds=...)"
+            )
+        if delay != 0:  # a plain 0 does not show what the function returns for later attempts
+            break
+    return CheckedBackoff(repr(function), lambda attempts: as_ms(function(attempts), "a backoff"))
+
+
+def fixed(delay: Span | None = None, *, ms: Milliseconds | None = None) -> CheckedBackoff:
+    """Return a backoff that always waits for the same time.
+
+    Args:
+        delay: a ``timedelta``, or 0.
+        ms: the same in milliseconds, instead of ``delay``.
+
+    Raises:
+        ValueError: the delay is missing or negative, or ``delay`` is a number other than 0.
+    """
+    delay_ms = as_ms(one_duration(delay, ms, "fixed", "ms"), "a backoff")
     if delay_ms < 0:
         raise ValueError(f"a backoff must be at least 0 ms, not {ms}")
-    return _NamedBackoff(f"fixed({delay_ms})", lambda _attempts: delay_ms, ms)
+    return CheckedBackoff(f"fixed(ms={delay_ms})", lambda _attempts: delay_ms)
 
 
-def full_jitter(
-    inner: Callable[[int], Milliseconds], *, dice: Callable[[], float] = random.random
-) -> Backoff:
+def full_jitter(inner: Backoff, *, dice: Callable[[], float] = random.random) -> CheckedBackoff:
     """Return a backoff that waits a random time between 0 and the delay of ``inner``.
 
     Args:
         inner: the backoff that sets the maximum delay after each attempt.
         dice: a function that returns a random number from 0 to 1.
     """
-
-    def delay_ms(attempts: int) -> int:
-        if may_mean_seconds(max_delay := inner(attempts)):
-            backoff._doubtful_ms = max_delay
-        return round(as_ms(max_delay, "a backoff") * dice())
-
-    backoff = _NamedBackoff(f"full_jitter({inner!r})", delay_ms, _doubtful_ms(inner))
-    return backoff
+    max_delay_ms = check_backoff(inner)
+    return CheckedBackoff(f"full_jitter({inner!r})", lambda attempts: round(max_delay_ms(attempts) * dice()))
 
 
-def doubling(first_ms: Milliseconds, cap_ms: Milliseconds) -> Backoff:
-    """Return a backoff that doubles from ``first_ms`` up to ``cap_ms``, without jitter.
-
-    Raises:
-        ValueError: ``first_ms`` is negative or greater than ``cap_ms``.
-    """
-    name = f"doubling({as_ms(first_ms, 'first_ms')}, {as_ms(cap_ms, 'cap_ms')})"
-    return _NamedBackoff(name, exponential(first_ms, cap_ms, dice=lambda: 1.0), first_ms, cap_ms)
+def doubling(
+    first: Span | None = None,
+    cap: Span | None = None,
+    *,
+    first_ms: Milliseconds | None = None,
+    cap_ms: Milliseconds | None = None,
+) -> CheckedBackoff:
+    """Like `exponential`, without jitter."""
+    return _doubling("doubling", first, cap, first_ms, cap_ms, lambda: 1.0)
 
 
 def exponential(
-    first_ms: Milliseconds, cap_ms: Milliseconds, *, dice: Callable[[], float] = random.random
-) -> Backoff:
-    """Return a backoff that doubles from ``first_ms`` up to ``cap_ms``, with jitter.
+    first: Span | None = None,
+    cap: Span | None = None,
+    *,
+    first_ms: Milliseconds | None = None,
+    cap_ms: Milliseconds | None = None,
+    dice: Callable[[], float] = random.random,
+) -> CheckedBackoff:
+    """Return a backoff that doubles from ``first`` up to ``cap``, with jitter.
 
     Each delay is chosen at random between 50% and 100% of the doubled value, so jobs that failed together do not retry
     together.
 
     Args:
-        first_ms: the maximum delay after the first attempt, at least 0.
-        cap_ms: the maximum delay of any attempt, at least ``first_ms``.
+        first: the maximum delay after the first attempt, as a ``timedelta`` or 0.
+        cap: the maximum delay after any attempt, at least ``first``.
+        first_ms, cap_ms: the same in milliseconds, instead of ``first`` and ``cap``.
         dice: a function that returns a random number from 0 to 1.
 
     Raises:
-        ValueError: ``first_ms`` is negative or greater than ``cap_ms``.
+        ValueError: a delay is missing or negative, the first is greater than the cap, or ``first`` or ``cap`` is a
+            number other than 0.
     """
-    given = (first_ms, cap_ms)
-    first_ms, cap_ms = as_ms(first_ms, "first_ms"), as_ms(cap_ms, "cap_ms")
-    if not 0 <= first_ms <= cap_ms:
-        raise ValueError(f"a backoff must have 0 <= first_ms <= cap_ms, not {first_ms} and {cap_ms}")
+    return _doubling("exponential", first, cap, first_ms, cap_ms, dice)
+
+
+def _doubling(
+    name: str,
+    first: Span | None,
+    cap: Span | None,
+    first_ms: Milliseconds | None,
+    cap_ms: Milliseconds | None,
+    dice: Callable[[], float],
+) -> CheckedBackoff:
+    low_ms = as_ms(one_duration(first, first_ms, name, "first_ms", then=", cap_ms=..."), "the first delay")
+    high_ms = as_ms(one_duration(cap, cap_ms, name, "cap_ms"), "the cap")
+    if not 0 <= low_ms <= high_ms:
+        raise ValueError(f"a backoff must have 0 <= first_ms <= cap_ms, not {low_ms} and {high_ms}")
 
     def delay_ms(attempts: int) -> int:
-        max_delay_ms = min(cap_ms, first_ms << min(max(attempts, 1) - 1, _MAX_DOUBLINGS))
+        max_delay_ms = min(high_ms, low_ms << min(max(attempts, 1) - 1, _MAX_DOUBLINGS))
         return round(max_delay_ms * (0.5 + dice() / 2))
 
-    return _NamedBackoff(f"exponential({first_ms}, {cap_ms})", delay_ms, *given)
-
-
-def _doubtful_ms(backoff: object) -> object:
-    """Return the number that one of emq's backoff functions was given, if that may mean seconds."""
-    return backoff._doubtful_ms if isinstance(backoff, _NamedBackoff) else None
-
-
-def _with_unit_check(backoff: Backoff, subject: str) -> Backoff:
-    """Return a backoff that warns if ``backoff`` was given, or returns, a number that may mean seconds."""
-
-    def checked(attempts: int) -> int:
-        delay = backoff(attempts)
-        warn_of_unit(subject, _doubtful_ms(backoff) or (delay if may_mean_seconds(delay) else None))
-        return delay
-
-    return checked
+    return CheckedBackoff(f"{name}(first_ms={low_ms}, cap_ms={high_ms})", delay_ms)
 
 
 OUTAGE_FIRST_DELAY_MS = 100
@@ -148,7 +190,7 @@ class Outage:
         self._log = log
         self._failures: dict[str, int] = {}
         self._refused: set[str] = set()
-        self._backoff = exponential(OUTAGE_FIRST_DELAY_MS, OUTAGE_MAX_DELAY_MS)
+        self._backoff = exponential(first_ms=OUTAGE_FIRST_DELAY_MS, cap_ms=OUTAGE_MAX_DELAY_MS)
 
     @property
     def lasts(self) -> bool:

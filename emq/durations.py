@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import logging
 import math
-from contextvars import ContextVar
 from datetime import timedelta
-from typing import TypeAlias, overload
+from typing import Literal, TypeAlias, overload
 
 from .errors import MalformedArgument
 from .support.digits import short_repr
@@ -17,15 +15,10 @@ Duration: TypeAlias = float | timedelta
 Milliseconds: TypeAlias = int | timedelta
 """A whole number of milliseconds, or a `timedelta`."""
 
+Span: TypeAlias = timedelta | Literal[0]
+"""A duration that has only one meaning without a parameter's name: a `timedelta`, or 0."""
+
 MAX_DURATION_S = 10**11
-
-last_backoff_ms: ContextVar[int | None] = ContextVar("last_backoff_ms", default=None)
-"""The latest result of one of emq's backoff functions. A program that passes it on has not mistaken the unit."""
-
-log: logging.Logger = logging.getLogger("emq.worker")
-
-_DAY_S = 86_400
-_warned_subjects: set[str] = set()
 
 
 def to_ms(duration: Duration, name: str, *, allow_zero: bool = True) -> int:
@@ -48,24 +41,32 @@ def to_ms(duration: Duration, name: str, *, allow_zero: bool = True) -> int:
     return max(math.ceil(round(seconds * 1_000, 6)), int(seconds > 0))
 
 
-def may_mean_seconds(duration: object) -> bool:
-    """Return whether a plain number of milliseconds looks like seconds, as 60, 1,800 and 86,400 do, but not 5,000."""
-    is_doubtful = isinstance(duration, int | float) and 0 < duration <= _DAY_S and duration % 1_000 != 0
-    return is_doubtful and duration != last_backoff_ms.get()
+def is_span(value: object) -> bool:
+    """Return whether a value is a `Span`."""
+    return isinstance(value, timedelta) or (type(value) in (int, float) and value == 0)
 
 
-def warn_of_unit(subject: str, number: object) -> None:
-    """Warn, once for each subject, of a number that `may_mean_seconds`. Do nothing for ``None``."""
-    if number is not None and subject not in _warned_subjects:
-        _warned_subjects.add(subject)
-        log.warning(
-            "%s gives %s as a duration, which means milliseconds; if you meant seconds, pass timedelta(seconds=%s), "
-            "and otherwise timedelta(milliseconds=...)",
-            subject,
-            number,
-            number,
-            extra={"event_key": "emq.tasks.delay_in_ms"},
+def one_duration(
+    span: Span | None, ms: Milliseconds | None, call: str, keyword: str, *, then: str = ""
+) -> Milliseconds:
+    """Return the duration that ``call`` was given, either by position or as ``keyword``, whose name has the unit.
+
+    Args:
+        then: the arguments that must also become keywords, for the error message.
+
+    Raises:
+        MalformedArgument: neither or both were given, or the positional one is a number other than 0.
+    """
+    if span is None and ms is not None:
+        return ms
+    if ms is not None:
+        raise MalformedArgument(f"{call} takes either a timedelta or {keyword}, not both")
+    if span is None or not is_span(span):
+        raise MalformedArgument(
+            f"{call} must be given a duration with a unit, not {short_repr(span)}: "
+            f"pass timedelta(seconds=...), or milliseconds as {keyword}=...{then}"
         )
+    return span
 
 
 def as_ms(duration: Milliseconds, name: str) -> int:

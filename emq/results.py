@@ -11,9 +11,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import timedelta
 from enum import Enum
-from typing import Final, Literal, NamedTuple, Protocol, TypeAlias
+from typing import Final, Literal, NamedTuple, Protocol, TypeAlias, overload
 
-from .durations import as_ms, may_mean_seconds
+from .durations import Milliseconds, Span, as_ms, one_duration
 from .errors import MalformedPayload, Picklable
 from .limits import VALUE_BYTES, ellipsize
 
@@ -275,24 +275,30 @@ class Again(Picklable):
     """Retry the job later. A handler raises this exception; a ``batch`` handler returns it for individual jobs.
 
     Args:
-        delay_ms: milliseconds until the retry, at least 0. The default is the worker's backoff.
+        delay: the time until the retry, as a ``timedelta`` or 0. The default is the job's backoff.
+        delay_ms: the same in milliseconds, instead of ``delay``.
         error: stored on the job as ``last_error``. The default also names the exception that caused this one, if any.
         traceback: stored with the error. If another exception caused this one, the default is that exception's
             traceback.
 
     The worker's ``max_attempts`` still applies: after the last attempt, the job becomes a dead letter.
+
+    Raises:
+        MalformedArgument: ``delay`` is a number other than 0.
     """
 
     def __init__(
         self,
-        delay_ms: int | timedelta | None = None,
+        delay: Span | None = None,
         *,
+        delay_ms: Milliseconds | None = None,
         error: str = _NO_ERROR_GIVEN,
         traceback: str = "",
     ) -> None:
         super().__init__(error)
-        self.delay_ms: int | None = None if delay_ms is None else _require_valid_delay(delay_ms)
-        self._doubtful_ms = delay_ms if may_mean_seconds(delay_ms) else None
+        self.delay_ms: int | None = None
+        if delay is not None or delay_ms is not None:
+            self.delay_ms = _require_valid_delay(one_duration(delay, delay_ms, "Again", "delay_ms"))
         self.error = error
         self.traceback = traceback
 
@@ -322,19 +328,20 @@ class Later(Picklable):
     ``batch`` handler returns it for individual jobs.
 
     Args:
-        delay_ms: milliseconds until the job can be claimed again, at least 0.
+        delay: the time until the job can be claimed again, as a ``timedelta`` or 0.
+        delay_ms: the same in milliseconds, instead of ``delay``.
+
+    Raises:
+        MalformedArgument: the delay is missing, or ``delay`` is a number other than 0.
     """
 
-    def __init__(self, delay_ms: int | timedelta) -> None:
-        self._doubtful_ms = delay_ms if may_mean_seconds(delay_ms) else None
-        delay_ms = as_ms(delay_ms, "delay_ms")
-        super().__init__(f"asked to wait {delay_ms} ms")
-        self.delay_ms: int = _require_valid_delay(delay_ms)
-
-
-def take_doubtful_ms(outcome: object) -> object:
-    """Return the number that an `Again` or a `Later` was given, if that may mean seconds and no caller has had it."""
-    return vars(outcome).pop("_doubtful_ms", None) if isinstance(outcome, Again | Later) else None
+    @overload
+    def __init__(self, delay: Span) -> None: ...
+    @overload
+    def __init__(self, *, delay_ms: Milliseconds) -> None: ...
+    def __init__(self, delay: Span | None = None, *, delay_ms: Milliseconds | None = None) -> None:
+        self.delay_ms: int = _require_valid_delay(one_duration(delay, delay_ms, "Later", "delay_ms"))
+        super().__init__(f"asked to wait {self.delay_ms} ms")
 
 
 class Dead(Picklable):

@@ -86,7 +86,7 @@ class CoachWorker:
                 )
                 self._announce(notices)
         except StoreDown:
-            return emq.Later(_OUTAGE_RETRY_MS)
+            return emq.Later(delay_ms=_OUTAGE_RETRY_MS)
         return emq.DONE
 
     async def _compute_reply(self, request: OpenQuestion, job: emq.HeldJob) -> NewNotice:

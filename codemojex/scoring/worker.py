@@ -166,7 +166,7 @@ class ScoreWorker:
                 )
                 return {id: outcome for job in jobs for id, outcome in (await self._score([job])).items()}
             if isinstance(error, StoreLocked):
-                return {jobs[0].id: emq.Later(_LOCKED_RETRY_MS)}
+                return {jobs[0].id: emq.Later(delay_ms=_LOCKED_RETRY_MS)}
             return {jobs[0].id: emq.Again(error=f"{type(error).__name__}: {error}")}
 
     async def _score_all(self, jobs: Sequence[emq.HeldJob]) -> Mapping[str, emq.Outcome]:

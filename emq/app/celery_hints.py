@@ -52,7 +52,7 @@ TASK_OPTIONS = {
     **dict.fromkeys(("time_limit", "soft_time_limit"), "pass timeout=timedelta(...)"),
     **dict.fromkeys(
         ("default_retry_delay", "retry_backoff", "retry_backoff_max"),
-        "pass backoff=timedelta(...), or backoff=emq.exponential(first, longest)",
+        "pass backoff=timedelta(...), or backoff=emq.exponential(timedelta(...), timedelta(...))",
     ),
 }
 

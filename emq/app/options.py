@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import logging
 from dataclasses import dataclass, fields
-from datetime import timedelta
 from typing import Any
 
-from ..backoff import fixed
+from ..backoff import check_backoff, fixed
 from ..durations import Duration, optional_ms, to_ms
 from ..errors import MalformedArgument
 from ..ids import group
@@ -63,8 +62,10 @@ class TaskOptions:
             )
         self.timeout_ms: int | None = optional_ms(self.timeout, "timeout", allow_zero=False)
         self.remember_ms: int | None = optional_ms(self.remember, "remember")
-        if self.backoff is not None and not callable(self.backoff):
-            self.backoff = fixed(timedelta(milliseconds=to_ms(self.backoff, "backoff")))
+        if callable(self.backoff):
+            self.backoff = check_backoff(self.backoff)
+        elif self.backoff is not None:
+            self.backoff = fixed(ms=to_ms(self.backoff, "backoff"))
         if self.cron is not None and self.every is not None:
             raise MalformedArgument(f"task {self.name} must have either cron or every, not both")
         if self.tz is not None and self.cron is None:

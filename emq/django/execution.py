@@ -124,7 +124,7 @@ class Execution:
             try:
                 earlier = await load(job.source, job.id)
             except EmqError as error:  # running now would overwrite the errors of the earlier attempts
-                raise Later(RELOAD_DELAY_MS) from error
+                raise Later(delay_ms=RELOAD_DELAY_MS) from error
             if earlier is not None:
                 self._record.attempts, self._record.progress = earlier.attempts, earlier.progress
         self._record.add_attempt(Attempt(job.token, _worker_id(os.getpid()), _now_ms()))

@@ -39,7 +39,7 @@ STOP_TIMEOUT_S = 1.5
 LATE_MS = 10_000
 """If a row is sent more than this long after it was written, the relay logs a warning about its backlog."""
 
-_RETRY_DELAY_MS = exponential(OUTAGE_FIRST_DELAY_MS, OUTAGE_MAX_DELAY_MS)
+_RETRY_DELAY_MS = exponential(first_ms=OUTAGE_FIRST_DELAY_MS, cap_ms=OUTAGE_MAX_DELAY_MS)
 
 log: logging.Logger = logging.getLogger("emq.outbox")
 

@@ -88,7 +88,7 @@ class Tracker:
             # with the same id, delayed so that no worker starts it, and then cancel the placeholder. If the relay's
             # send arrives afterwards, the queue ignores it as a duplicate.
             if row is not None and (row.sent_ms is None or await is_lost(queue.conn, row)):
-                await queue.enqueue_in(self._id, row.payload or "", _PLACEHOLDER_DELAY_MS)
+                await queue.enqueue_in(self._id, row.payload or "", delay_ms=_PLACEHOLDER_DELAY_MS)
             await queue.cancel(self._id)
 
         def delete(table: Table) -> list[Row]:

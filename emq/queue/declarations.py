@@ -12,7 +12,6 @@ import logging
 import secrets
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from datetime import timedelta
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 from ..connection.resp import checked
@@ -71,11 +70,7 @@ class Schedule:
                 self.name, self.cron, self.payload, tz=self.tz, group=self.lane, overlap=self.overlap
             )
         return await queue.repeats.every(
-            self.name,
-            timedelta(milliseconds=self.every_ms),
-            self.payload,
-            group=self.lane,
-            overlap=self.overlap,
+            self.name, every_ms=self.every_ms, payload=self.payload, group=self.lane, overlap=self.overlap
         )
 
 

@@ -7,7 +7,7 @@ from datetime import datetime
 from typing import overload
 
 from ..connection.resp import pack_text
-from ..durations import Milliseconds, as_ms
+from ..durations import Milliseconds, Span, as_ms, one_duration
 from ..errors import EmptyPipeline, MalformedPayload, Uncertain
 from ..ids import is_valid
 from ..results import Admission, KeyVerdict, Verdict
@@ -180,6 +180,14 @@ class Enqueueing(QueueBase):
         """
         return await self._schedule(id, payload, "at", to_unix_ms(at_ms))
 
-    async def enqueue_in(self, id: str, payload: str | bytes, delay_ms: Milliseconds) -> Admission:
-        """Schedule a job ``delay_ms`` milliseconds from now, by the server's clock. See :meth:`enqueue_at`."""
+    async def enqueue_in(
+        self,
+        id: str,
+        payload: str | bytes,
+        delay: Span | None = None,
+        *,
+        delay_ms: Milliseconds | None = None,
+    ) -> Admission:
+        """Schedule a job after ``delay`` or ``delay_ms``, by the server's clock. See :meth:`enqueue_at`."""
+        delay_ms = one_duration(delay, delay_ms, "enqueue_in", "delay_ms")
         return await self._schedule(id, payload, "in", as_ms(delay_ms, "delay_ms"))

@@ -79,7 +79,7 @@ class Events:
         self._conn = conn
         self._queue = queue
         self._channel = Keyspace(queue).events
-        self._backoff = exponential(100, 2_000)
+        self._backoff = exponential(first_ms=100, cap_ms=2_000)
 
     def __repr__(self) -> str:
         return f"<Events of {self._queue} on {self._conn.address}>"

@@ -7,7 +7,7 @@ from datetime import datetime
 from typing import Literal, overload
 
 from ..connection.transport import Transport
-from ..durations import Milliseconds, as_ms
+from ..durations import Milliseconds, Span, as_ms, one_duration
 from ..errors import EmptyPipeline, Gone, MalformedArgument
 from ..ids import gate_group, is_valid, surely_valid
 from ..keys import Keyspace
@@ -244,9 +244,16 @@ class Lanes(QueueBase):
         return await self._schedule(id, payload, "at", to_unix_ms(at_ms), group)
 
     async def enqueue_in(
-        self, group: str, id: str, payload: str | bytes, delay_ms: Milliseconds
+        self,
+        group: str,
+        id: str,
+        payload: str | bytes,
+        delay: Span | None = None,
+        *,
+        delay_ms: Milliseconds | None = None,
     ) -> Admission:
-        """Schedule a job to enter its lane in ``delay_ms`` milliseconds. See :meth:`enqueue_at` for details."""
+        """Schedule a job to enter its lane after ``delay`` or ``delay_ms``. See :meth:`enqueue_at` for details."""
+        delay_ms = one_duration(delay, delay_ms, "enqueue_in", "delay_ms")
         return await self._schedule(id, payload, "in", as_ms(delay_ms, "delay_ms"), group)
 
     async def claim(self, *, lease_ms: Milliseconds = 30_000) -> Claim | None:

@@ -13,7 +13,7 @@ from zoneinfo import ZoneInfo
 
 from ..connection.resp import Reply, ServerError, checked
 from ..connection.transport import Transport
-from ..durations import may_mean_seconds, warn_of_unit
+from ..durations import Milliseconds, one_duration
 from ..errors import EmqError, Gone, MalformedArgument, ServerRefused
 from ..ids import gate_group, mint, unix_ms
 from ..keys import Keyspace
@@ -111,9 +111,10 @@ class Repeats:
     async def every(
         self,
         name: str,
-        every_ms: int | timedelta,
-        payload: str | bytes,
+        interval: timedelta | None = None,
+        payload: str | bytes | None = None,
         *,
+        every_ms: Milliseconds | None = None,
         group: str | None = None,
         overlap: bool = True,
     ) -> bool:
@@ -124,7 +125,9 @@ class Repeats:
 
         Args:
             name: identifies the repeat within the queue.
-            every_ms: the interval, as milliseconds or a ``timedelta`` of at least one millisecond.
+            interval: a ``timedelta`` of at least one millisecond.
+            payload: the payload of each job. It is required.
+            every_ms: the interval in milliseconds, instead of ``interval``.
             group: the lane for the repeat's jobs. By default, they are not in a lane.
             overlap: if false, skip an occurrence while the previous job is waiting, running or being retried.
 
@@ -136,9 +139,8 @@ class Repeats:
 
         Source: lua/repeat_register.lua
         """
-        interval_ms = _interval_ms(every_ms)
-        if may_mean_seconds(every_ms):
-            warn_of_unit(f"a repeat of queue {self._keys.queue}", every_ms)
+        given = one_duration(interval, every_ms, "repeats.every", "every_ms", then=", payload=...")
+        interval_ms = _interval_ms(given)
         first_due_ms = interval_ms + await self._now()
         return await self._register(name, "every_ms", str(interval_ms), first_due_ms, payload, group, overlap)
 
@@ -293,7 +295,7 @@ class Repeats:
         field: str,
         schedule: str,
         first_due_ms: int,
-        payload: str | bytes,
+        payload: str | bytes | None,
         group: str | None,
         overlap: bool,
     ) -> bool:

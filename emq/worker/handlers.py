@@ -13,7 +13,6 @@ from types import FrameType
 from typing import Any, TypeAlias, cast
 
 from ..app.job import HeldJob
-from ..durations import warn_of_unit
 from ..errors import MalformedArgument
 from ..queue.dead_letter_log import describe_job
 from ..results import (
@@ -26,7 +25,6 @@ from ..results import (
     Result,
     described,
     format_traceback,
-    take_doubtful_ms,
 )
 from ..support.background import is_async
 from ..support.escaping import sanitize_record
@@ -64,7 +62,6 @@ class _OutcomeReader:
     def outcome(self, job: HeldJob, answer: object) -> Outcome:
         """Return the outcome of one job."""
         if isinstance(answer, _OUTCOME_TYPES):
-            _check_unit(job, answer)
             return answer
         if answer is not None and not self._has_warned:
             self._has_warned = True
@@ -193,7 +190,6 @@ def _outcome_for_error(
     if isinstance(error, Again | Dead) and (error.__cause__ or error.__context__):
         error.traceback = error.traceback or format_traceback(error)
     if isinstance(error, Again | Later | Dead):
-        _check_unit(jobs[0], error)
         return error
     if _must_propagate(error):
         raise error
@@ -221,12 +217,7 @@ def _outcome_for_error(
     )
     if is_final and len(jobs) == 1:  # the other jobs of a batch may have attempts left
         return Dead(described(error), traceback=format_traceback(error))
-    return Again(delay_ms, error=described(error), traceback=format_traceback(error))
-
-
-def _check_unit(job: HeldJob, outcome: object) -> None:
-    if number := take_doubtful_ms(outcome):
-        warn_of_unit(f"the handler of queue {job.queue}", number)
+    return Again(delay_ms=delay_ms, error=described(error), traceback=format_traceback(error))
 
 
 def _must_propagate(error: BaseException) -> bool:

@@ -10,7 +10,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 from ..app.lifespan import Lifespan, require_lifespan
-from ..backoff import Backoff, exponential, fixed
+from ..backoff import Backoff, CheckedBackoff, check_backoff, exponential, fixed
 from ..durations import as_ms
 from ..errors import MalformedArgument
 from ..results import Claim
@@ -43,14 +43,6 @@ def require_count(name: str, value: object, minimum: int = 1) -> None:
         raise MalformedArgument(f"{name} must be an integer of at least {minimum}, not {short_repr(value)}")
 
 
-def require_backoff(backoff: object) -> None:
-    """Raise ``MalformedArgument`` unless ``backoff`` is callable."""
-    if not callable(backoff):
-        raise MalformedArgument(
-            f"backoff must be a function from attempts to ms, such as emq.backoff.fixed(ms), not {backoff!r:.40}"
-        )
-
-
 @dataclass(frozen=True, slots=True)
 class WorkerOptions:
     """The options of a :class:`emq.Worker`.
@@ -69,8 +61,8 @@ class WorkerOptions:
             and returns one. A job with a single attempt runs at most once: once it has started, it is dead-lettered
             if its lease expires or a shutdown interrupts it. With more attempts, an expired lease counts as an attempt
             only once the job has crashed a worker while running alone.
-        backoff: a function that takes the number of attempts so far and returns the retry delay. A ``timedelta`` is a
-            fixed delay.
+        backoff: a function that takes the number of attempts so far and returns the retry delay as a ``timedelta``,
+            or one such as `emq.exponential`. A ``timedelta`` is a fixed delay.
         grace_ms: how long running jobs may continue after ``stop()`` before they are cancelled.
         events: publish job outcomes on the queue's events channel when it has a subscriber.
         timeout_ms: a handler call that takes longer than this is cancelled and counts as a failed attempt. Pass a
@@ -98,7 +90,9 @@ class WorkerOptions:
     concurrency: int | None = None
     beat_ms: int = BEAT_MS
     max_attempts: int | Callable[[Claim], int] = MAX_ATTEMPTS
-    backoff: Backoff = field(default_factory=lambda: exponential(*BACKOFF_MS))
+    backoff: CheckedBackoff = field(
+        default_factory=lambda: exponential(first_ms=BACKOFF_MS[0], cap_ms=BACKOFF_MS[1])
+    )
     grace_ms: int = GRACE_MS
     events: bool = True
     timeout_ms: int | Callable[[Claim], int | timedelta | None] | None = None
@@ -117,7 +111,7 @@ class WorkerOptions:
             concurrency: int | None = ...,
             beat_ms: int | timedelta = ...,
             max_attempts: int | Callable[[Claim], int] = ...,
-            backoff: timedelta | Callable[[int], int | timedelta] = ...,
+            backoff: timedelta | Backoff = ...,
             grace_ms: int | timedelta = ...,
             events: bool = ...,
             timeout_ms: int | timedelta | Callable[[Claim], int | timedelta | None] | None = ...,
@@ -133,7 +127,7 @@ class WorkerOptions:
         for name in (*durations, "backoff"):
             if isinstance(value := getattr(self, name), timedelta):
                 ms = as_ms(value, name)
-                object.__setattr__(self, name, fixed(value) if name == "backoff" else ms)
+                object.__setattr__(self, name, fixed(ms=value) if name == "backoff" else ms)
         for name in (*durations, "batch", "concurrency", "max_attempts"):
             value = getattr(self, name)
             if name in ("max_attempts", "timeout_ms") and callable(value):
@@ -146,14 +140,14 @@ class WorkerOptions:
             raise MalformedArgument(
                 f"rerun_interrupted must be True or False, not {short_repr(self.rerun_interrupted)}"
             )
-        require_backoff(self.backoff)
+        object.__setattr__(self, "backoff", check_backoff(self.backoff))
         if self.lifespan is not None:
             require_lifespan(self.lifespan)
 
     def delay_of(self, attempt: int) -> int:
         """Return the retry delay after ``attempt`` in milliseconds, or 1,000 if the backoff function raises."""
         try:
-            return min(max(0, round(as_ms(self.backoff(attempt), "backoff"))), MAX_DELAY_MS)
+            return min(max(0, round(self.backoff(attempt))), MAX_DELAY_MS)
         except Exception:
             log.exception(
                 "the backoff failed for attempt %d; the next one is in %d ms",
@@ -199,7 +193,7 @@ class JobPolicy:
     """The options of one job. A field that is ``None`` keeps the value from :class:`emq.WorkerOptions`.
 
     Raises:
-        MalformedArgument: a number is not a positive integer, or ``backoff`` is not callable.
+        MalformedArgument: a number is not a positive integer, or ``backoff`` is invalid.
     """
 
     max_attempts: int | None = None
@@ -211,4 +205,4 @@ class JobPolicy:
             if (value := getattr(self, name)) is not None:
                 require_count(name, value)
         if self.backoff is not None:
-            require_backoff(self.backoff)
+            object.__setattr__(self, "backoff", check_backoff(self.backoff))

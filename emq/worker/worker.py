@@ -13,7 +13,6 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Literal, cast
 
 from ..app.lease import Lease
-from ..backoff import _with_unit_check
 from ..durations import Milliseconds
 from ..errors import Closed, EmqError, MalformedArgument, Uncertain, WrongState
 from ..monitoring.stats import WorkerStats
@@ -104,11 +103,7 @@ class Worker:
             raise MalformedArgument(
                 f"options must be emq.WorkerOptions, such as emq.WorkerOptions(max_attempts=3), not {options!r:.80}"
             )
-        self._options = replace(
-            options,
-            concurrency=options.concurrency or (CONCURRENCY if handler else 1),
-            backoff=_with_unit_check(options.backoff, f"the worker of {queue.name}"),
-        )
+        self._options = replace(options, concurrency=options.concurrency or (CONCURRENCY if handler else 1))
         self._conn = conn = queue.conn
         self._queue = queue
         self._jobs = queue.lanes

@@ -59,7 +59,7 @@ async def test_commands_that_change_jobs_refuse_another_bots_queue(run, taken, q
 @on_sqlite
 async def test_cancelling_a_repeat_reaches_any_queue(run, taken, queue):
     repeats = taken.queue(queue).repeats
-    await repeats.every("digest", 60_000, b"")
+    await repeats.every("digest", every_ms=60_000, payload=b"")
 
     await run("queue", "repeats", queue, "--cancel", "digest")
 

@@ -321,7 +321,7 @@ class Walk:
     async def repeat(self, payload: bytes) -> None:
         """Make a repeat due and fire it. The queue chooses the new job's id."""
         self.steps += 1
-        await self._jobs.repeats.every("again", DELAY_MS, payload)
+        await self._jobs.repeats.every("again", every_ms=DELAY_MS, payload=payload)
         await self._conn.command("ZADD", f"{self._base}repeat", "XX", 1, "again")
         assert await self._jobs.repeats.fire() == 1
         waiting = await self._conn.command("ZRANGE", f"{self._base}pending", 0, -1)

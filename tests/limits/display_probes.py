@@ -58,7 +58,7 @@ async def stored_values(case: Case) -> None:
     make, value = Maker(case.queue.conn, case.queue.name), b"x" * 8_000_000
     id = (await make.dead()).id
     await make.waiting(value)
-    await case.queue.repeats.every("report", 60_000, value)
+    await case.queue.repeats.every("report", every_ms=60_000, payload=value)
     await make.conn.command("HSET", make.keys.job(id), "payload", value, "last_error", value)
     await make.conn.command("HSET", make.keys.heard(id, "processed"), emq.mint("JOB"), value)
 

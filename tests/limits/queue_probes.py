@@ -34,7 +34,7 @@ async def values(case: Case) -> None:
         queue.complete_many([job], {job.id: OVERSIZED}),
         queue.checkpoint(job.id, job.token, OVERSIZED, 1_000),
         queue.admin.update_data(job.id, OVERSIZED),
-        queue.repeats.every("report", 1_000, OVERSIZED),
+        queue.repeats.every("report", every_ms=1_000, payload=OVERSIZED),
     ):
         with pytest.raises(MalformedPayload, match="512 MiB"):
             await call
@@ -120,8 +120,8 @@ async def natural_key(case: Case) -> None:
 @exceeds("emq.limits.REPEAT_CHARS")
 async def repeat_name_and_expression(case: Case) -> None:
     repeats = case.queue.repeats
-    assert await repeats.every("x" * case.limit, 1_000, "")
-    for call in (repeats.every(HUGE_TEXT, 1_000, ""), repeats.cron("report", HUGE_TEXT, "")):
+    assert await repeats.every("x" * case.limit, every_ms=1_000, payload="")
+    for call in (repeats.every(HUGE_TEXT, every_ms=1_000, payload=""), repeats.cron("report", HUGE_TEXT, "")):
         with pytest.raises(MalformedArgument, match="at most"):
             await call
 

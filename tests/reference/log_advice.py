@@ -194,7 +194,6 @@ ADVICE = {
     "emq.worker.hooks_left": (
         "Run the queue's app, or [delete the hooks](../emq/operating.md#pending-hooks-that-never-leave) if it has none."
     ),
-    "emq.tasks.delay_in_ms": "Pass a `timedelta`.",
     "emq.tasks.error": (
         "Normal briefly in a rolling deploy. Otherwise import the task in the worker's module, or correct its"
         " signature."

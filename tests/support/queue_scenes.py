@@ -185,8 +185,8 @@ class Scenes:
         await queue.dead_letters.remove(second.id)
 
         await queue.enqueue(keyed := emq.mint("JOB"), b"x", key=keyed)
-        await queue.enqueue_in(later := emq.mint("JOB"), b"x", 600_000)
-        await queue.repeats.every("report", 600_000, b"x")
+        await queue.enqueue_in(later := emq.mint("JOB"), b"x", delay_ms=600_000)
+        await queue.repeats.every("report", every_ms=600_000, payload=b"x")
         await queue.repeats.run("report")
         await queue.repeats.cancel("report")
         doomed, delayed, *others = await queue.claim_batch(100)

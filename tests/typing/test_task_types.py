@@ -41,7 +41,12 @@ def count(job: emq.SyncJob, word: str) -> int:
     return len(word) * job.attempt
 
 
-@app.task(name="orders.double", attempts=3, timeout=timedelta(minutes=1), backoff=emq.exponential(10, 100))
+@app.task(
+    name="orders.double",
+    attempts=3,
+    timeout=timedelta(minutes=1),
+    backoff=emq.exponential(first_ms=10, cap_ms=100),
+)
 async def double(job: emq.HeldJob, order: Order) -> Order:
     return Order(quantity=2 * order.quantity)
 
@@ -91,7 +96,7 @@ def test_a_blocking_enqueue_gives_a_sync_handle() -> None:
     assert_type(jobs.call(lambda queue: run_until_empty(queue, workload)), emq.WorkerStats)
 
     assert assert_type(added.result(), int) == 2
-    assert assert_type(jobs.repeats.every("sum", 3_600_000, add.payload(1)), bool)
+    assert assert_type(jobs.repeats.every("sum", every_ms=3_600_000, payload=add.payload(1)), bool)
     assert assert_type(jobs.status(added.id), emq.State) is emq.State.COMPLETED
 
 
@@ -103,6 +108,27 @@ def test_wrong_arguments_are_reported() -> None:
         count.using(key="k").enqueue()  # type: ignore[call-arg]
     with pytest.raises(TypeError, match="too many"):
         attempt.job(held_job())  # type: ignore[call-arg]
+
+
+@pytest.mark.usefixtures("emq_worker")
+def test_a_number_without_a_unit_is_reported() -> None:
+    second = timedelta(seconds=1)
+    mistakes: list[Callable[[], object]] = [
+        lambda: emq.Again(30),  # type: ignore[arg-type]
+        lambda: emq.Later(60),  # type: ignore[call-overload]
+        lambda: emq.fixed(5),  # type: ignore[arg-type]
+        lambda: emq.doubling(second, 300),  # type: ignore[arg-type]
+        lambda: emq.exponential(10, second),  # type: ignore[arg-type]
+        lambda: emq.full_jitter(lambda attempts: 2 * attempts),  # type: ignore[arg-type, return-value]
+        lambda: add.queue.repeats.every("sum", 60, ""),  # type: ignore[arg-type]
+        lambda: add.queue.enqueue_in(emq.mint("JOB"), "", 60),  # type: ignore[arg-type]
+    ]
+    for mistake in mistakes:
+        with pytest.raises(emq.MalformedArgument, match="unit"):
+            mistake()
+
+    assert emq.Again(0).delay_ms == emq.Later(0).delay_ms == emq.Later(delay_ms=0).delay_ms
+    emq.App().task(backoff=lambda attempts: attempts * second)(lambda: None)
 
 
 def test_calling_a_workload_is_reported() -> None:

@@ -70,7 +70,7 @@ class Mailer:
 async def test_producer_and_worker_apis_are_typed(valkey_url: str, queue: str) -> None:
     letters = [(emq.mint("JOB"), "one"), (emq.mint("JOB"), "two"), (emq.mint("JOB"), ""), ("JOB-what", "?")]
     mailer = Mailer()
-    options = emq.WorkerOptions(concurrency=4, max_attempts=5, backoff=exponential(10, 1_000))
+    options = emq.WorkerOptions(concurrency=4, max_attempts=5, backoff=exponential(first_ms=10, cap_ms=1_000))
 
     async with emq.connect(valkey_url) as conn:
         mail = conn.queue(queue, remember_ms=60_000)
@@ -107,7 +107,7 @@ async def test_manual_claim_api_is_typed(valkey_url: str, queue: str) -> None:
         with pytest.raises((emq.Gone, emq.Stale), match=first.id):
             await lanes.complete(first.id, first.token)
         with pytest.raises(MalformedArgument):
-            await lanes.enqueue_in(emq.group("USR", 7), emq.mint("JOB"), "", -1)
+            await lanes.enqueue_in(emq.group("USR", 7), emq.mint("JOB"), "", delay_ms=-1)
     finally:
         await conn.close()
 

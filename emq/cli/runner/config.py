@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import logging
 from dataclasses import dataclass, field
-from datetime import timedelta
 
 from ...backoff import exponential, fixed
 from ...connection.transport import REMEMBER_MS
@@ -86,7 +85,7 @@ class Config:
 
     def options(self) -> WorkerOptions:
         """Return the options of each queue's worker, without middleware and lifespan."""
-        first, most_ms = timedelta(milliseconds=self.backoff_ms[0]), self.backoff_ms[1]
+        first_ms, cap_ms = self.backoff_ms
         return WorkerOptions(
             lease_ms=self.lease_ms,
             beat_ms=self.beat_ms,
@@ -94,7 +93,7 @@ class Config:
             concurrency=self.concurrency,
             prefetch=self.prefetch,
             max_attempts=self.attempts,
-            backoff=fixed(first) if most_ms is None else exponential(first, timedelta(milliseconds=most_ms)),
+            backoff=fixed(ms=first_ms) if cap_ms is None else exponential(first_ms=first_ms, cap_ms=cap_ms),
             timeout_ms=self.timeout_ms,
             grace_ms=max(1, self.grace_ms),
             rerun_interrupted=self.rerun_interrupted,

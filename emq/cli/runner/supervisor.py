@@ -28,7 +28,7 @@ from .loading import LoadError
 from .script import SCRIPT_VARIABLE
 from .shutdown import STOP_SIGNALS, restore_default_signals
 
-RESTART_DELAY_MS = doubling(250, 30_000)
+RESTART_DELAY_MS = doubling(first_ms=250, cap_ms=30_000)
 
 STABLE_UPTIME_S = 10.0
 """A process that crashes after running for at least this long is restarted with the shortest delay."""

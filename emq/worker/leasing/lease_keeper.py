@@ -328,7 +328,7 @@ class _RenewalThread:
         self._lease_ms = lease_ms
         self._guard = guard
         self._watch = watch
-        self._backoff = exponential(max(lease_ms // 30, 1), max(lease_ms // 10, 1))
+        self._backoff = exponential(first_ms=max(lease_ms // 30, 1), cap_ms=max(lease_ms // 10, 1))
         self._loop = asyncio.new_event_loop()
         self._wakeup = asyncio.Event()
         self._task: asyncio.Task[None] | None = None

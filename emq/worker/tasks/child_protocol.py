@@ -103,9 +103,9 @@ def _from_fields(fields: list[Any], body: bytes) -> Any:
         case ["result"]:
             return Result(body)
         case ["again", delay_ms, error, trace]:
-            return Again(delay_ms, error=error, traceback=trace)
+            return Again(delay_ms=delay_ms, error=error, traceback=trace)
         case ["later", delay_ms]:
-            return Later(delay_ms)
+            return Later(delay_ms=delay_ms)
         case ["dead", error, trace]:
             return Dead(error, traceback=trace)
         case ["error", *details]:

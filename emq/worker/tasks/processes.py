@@ -24,7 +24,7 @@ from typing import Any, TypeAlias
 from ...app.definition import TaskDefinition
 from ...app.job import HeldJob
 from ...errors import MalformedArgument, ProcessDied
-from ...results import DONE, Again, Later, take_doubtful_ms
+from ...results import DONE, Again
 from ...support.subprocesses import describe_exit, python_command
 from ..options import JobPolicy
 from .child_protocol import LENGTH_PREFIX, Location, decode_reply, encode_decimal_context, frame_message
@@ -119,13 +119,7 @@ class ProcessPool:
         too_slow = Again(error=f"the task took longer than {timeout_ms} ms, so its process was killed")
         reply = await child.ask(payload, None if timeout_ms is None else timeout_ms / 1_000, too_slow)
         self._idle_children.append(child)
-        # The child has checked a delay's unit. Here every delay is a plain number, which must not cause a warning.
-        try:
-            take_doubtful_ms(outcome := decode_reply(reply))
-        except (Again, Later) as delay:
-            take_doubtful_ms(delay)
-            raise
-        return outcome
+        return decode_reply(reply)
 
     async def close(self) -> None:
         """Kill the idle children. The pool stays usable."""

@@ -12,9 +12,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 from ...app.job import HeldJob
 from ...app.sync_job import SyncJob
-from ...backoff import _doubtful_ms, _with_unit_check
-from ...durations import warn_of_unit
-from ...results import DONE, Again, Later, take_doubtful_ms
+from ...results import DONE
 from ...support.background import is_async
 from ..handlers import with_middleware
 from ..integrations.django_connections import call_with_fresh_connections, with_fresh_connections
@@ -47,13 +45,10 @@ class Runner:
         self.task = task
         self._workload = workload
         self.read: Callable[[Any, Any], Any] = task.arguments.read
-        self._subject = f"task {task.name}"
-        backoff = None if task.backoff is None else _with_unit_check(task.backoff, self._subject)
-        policy = JobPolicy(task.attempts, task.timeout_ms, backoff)
+        policy = JobPolicy(task.attempts, task.timeout_ms, task.backoff)
         self.policy: JobPolicy | None = None if policy == JobPolicy() else policy
         self._layers = [layer for layer in middleware if is_async(layer)]
         self._contexts = [layer for layer in middleware if not is_async(layer)]
-        warn_of_unit(self._subject, _doubtful_ms(task.backoff))
 
     def run(self, job: HeldJob, values: Any) -> Awaitable[object]:
         """Return the outcome of a job with these decoded arguments, as the async middleware leaves it."""
@@ -63,14 +58,7 @@ class Runner:
 
     async def outcome(self, job: HeldJob, values: Any) -> object:
         """Call the task, and encode its return value."""
-        try:
-            value = await self.call(job, values)
-        except (Again, Later) as delay:
-            warn_of_unit(self._subject, take_doubtful_ms(delay))
-            raise
-        if value is not None:
-            warn_of_unit(self._subject, take_doubtful_ms(value))
-        return self.task.returns.outcome(value)
+        return self.task.returns.outcome(await self.call(job, values))
 
     def call(self, job: HeldJob, values: Any) -> Awaitable[object]:
         """Call the task, in a thread unless it is async, with its own contexts and database connections."""

@@ -141,7 +141,7 @@ async def test_flow_across_queues_matches_echomq_state(jobs: emq.Queue) -> None:
 async def test_repeat_matches_echomq_state(jobs: emq.Queue, keys: Keyspace) -> None:
     here = ChangeTracker(jobs)
 
-    await jobs.repeats.every("sweep", 60_000, "x")
+    await jobs.repeats.every("sweep", every_ms=60_000, payload="x")
     assert await here.changes() == {
         "repeat": ["sweep"],
         "repeat:sweep": {"every_ms": "60000", "template": "x"},

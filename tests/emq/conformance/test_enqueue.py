@@ -192,7 +192,7 @@ async def test_enqueue_in_and_enqueue_at_schedule_the_job_and_reserve_its_id(
     soon, later = ids(2)
     before = await make.server_ms()
 
-    assert await jobs.enqueue_in(soon, b"x", 60_000) is emq.ENQUEUED
+    assert await jobs.enqueue_in(soon, b"x", delay_ms=60_000) is emq.ENQUEUED
     assert await jobs.enqueue_at(later, b"x", 1_999_999_999_999) is emq.ENQUEUED
     after = await make.server_ms()
 
@@ -232,11 +232,11 @@ async def test_enqueue_at_rejects_seconds_and_naive_datetimes_with_a_hint(
 @sends_nothing
 async def test_enqueue_in_rejects_non_job_ids_and_invalid_delays(jobs: emq.Queue, make: Maker) -> None:
     with pytest.raises(emq.ServerRefused) as refusal:
-        await jobs.enqueue_in("USR0KHTOWnGLuC", b"", 5)
+        await jobs.enqueue_in("USR0KHTOWnGLuC", b"", delay_ms=5)
     assert refusal.value.code == "kind"
     for ms in (-1, 1.5, True, 10**15):
         with pytest.raises(MalformedArgument):
-            await jobs.enqueue_in(emq.mint("JOB"), b"", ms)  # type: ignore[arg-type]
+            await jobs.enqueue_in(emq.mint("JOB"), b"", delay_ms=ms)  # type: ignore[arg-type]
     assert (await jobs.counts()).scheduled == 0
 
 

@@ -340,7 +340,9 @@ async def test_a_lasting_backlog_has_a_wait_and_a_task(jobs: emq.Queue) -> None:
 
 
 async def test_run_enqueues_an_extra_occurrence_and_respects_overlap(jobs: emq.Queue) -> None:
-    await jobs.repeats.every("report", DAY, "go", group=(lane := emq.group("USR", 1)), overlap=False)
+    await jobs.repeats.every(
+        "report", every_ms=DAY, payload="go", group=(lane := emq.group("USR", 1)), overlap=False
+    )
     before = await jobs.repeats.browse()
 
     id, skipped = await jobs.repeats.run("report"), await jobs.repeats.run("report")

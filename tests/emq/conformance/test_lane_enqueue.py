@@ -167,11 +167,11 @@ async def test_scheduled_job_enters_its_lane_when_due(lanes: emq.Lanes, make: Ma
 @sends_nothing
 async def test_lane_enqueue_in_rejects_non_job_ids_and_invalid_delays(lanes: emq.Lanes, make: Maker) -> None:
     with pytest.raises(emq.ServerRefused) as refusal:
-        await lanes.enqueue_in(A, "USR0KHTOWnGLuC", b"", 5)
+        await lanes.enqueue_in(A, "USR0KHTOWnGLuC", b"", delay_ms=5)
     assert refusal.value.code == "kind"
     for ms in (-1, 1.5, True, 10**15):
         with pytest.raises(MalformedArgument):
-            await lanes.enqueue_in(A, emq.mint("JOB"), b"", ms)  # type: ignore[arg-type]
+            await lanes.enqueue_in(A, emq.mint("JOB"), b"", delay_ms=ms)  # type: ignore[arg-type]
 
     assert await make.members(make.keys.schedule) == []
 

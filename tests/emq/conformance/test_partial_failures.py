@@ -44,7 +44,7 @@ async def test_repeat_refused_by_an_acl_creates_no_job_and_stays_due(
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:
         jobs, keys = conn.queue(queue), Keyspace(queue)
-        await jobs.repeats.every("sweep", 3_600_000, b"x")
+        await jobs.repeats.every("sweep", every_ms=3_600_000, payload=b"x")
         await conn.command("ZADD", keys.repeat, 1, "sweep")
 
         for without in ("-zadd", "-hset", "-hmget"):

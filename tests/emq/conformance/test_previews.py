@@ -28,7 +28,7 @@ async def test_previews_are_truncated_and_marked_with_the_original_size(make: Ma
 
 
 async def test_repeat_schedule_merges_intervals_and_cron(jobs: emq.Queue) -> None:
-    await jobs.repeats.every("daily", 86_400_000, "")
+    await jobs.repeats.every("daily", every_ms=86_400_000, payload="")
     await jobs.repeats.cron("minutely", "* * * * *", "")
 
     schedule = await jobs.repeats.schedule()

@@ -64,7 +64,7 @@ async def test_reap_respects_its_limit(jobs: emq.Queue, make: Maker, limit: int,
 async def test_scheduled_jobs_are_promoted_when_due_and_not_before(jobs: emq.Queue, make: Maker) -> None:
     due, later = ids(2)
     await jobs.enqueue_at(due, b"x", 1)
-    await jobs.enqueue_in(later, b"x", 60_000)
+    await jobs.enqueue_in(later, b"x", delay_ms=60_000)
 
     assert await jobs.promote() == 1
 
@@ -187,7 +187,7 @@ async def test_concurrent_reapers_move_each_job_once(jobs: emq.Queue, make: Make
 async def test_promote_reports_when_the_next_job_is_due(jobs: emq.Queue, make: Maker) -> None:
     assert await jobs.promote_and_look() == (0, None)
 
-    await jobs.enqueue_in(emq.mint("JOB"), b"", 3_600_000)
+    await jobs.enqueue_in(emq.mint("JOB"), b"", delay_ms=3_600_000)
     moved, left_ms = await jobs.promote_and_look()
     assert moved == 0
     assert left_ms is not None
@@ -213,8 +213,8 @@ async def test_scheduling_wakes_a_worker_only_if_the_job_is_the_next_one_due(
     lanes, group = emq.Lanes(conn, queue), emq.group("PLR", 1)
     one, two = await make.active(), await make.active()
     steps = [
-        lambda ms: jobs.enqueue_in(emq.mint("JOB"), b"", ms),
-        lambda ms: lanes.enqueue_in(group, emq.mint("JOB"), b"", ms),
+        lambda ms: jobs.enqueue_in(emq.mint("JOB"), b"", delay_ms=ms),
+        lambda ms: lanes.enqueue_in(group, emq.mint("JOB"), b"", delay_ms=ms),
         lambda ms: jobs.retry(one.id, one.token, delay_ms=ms),
         lambda ms: jobs.delay(two.id, two.token, delay_ms=ms),
     ]
@@ -222,7 +222,7 @@ async def test_scheduling_wakes_a_worker_only_if_the_job_is_the_next_one_due(
         await make.clear_wake_tokens()
 
         if ahead < 2:
-            await jobs.enqueue_in(emq.mint("JOB"), b"", 900_000 - 10_000 * ahead)
+            await jobs.enqueue_in(emq.mint("JOB"), b"", delay_ms=900_000 - 10_000 * ahead)
             await make.clear_wake_tokens()
             await schedule(950_000)
             assert await make.wakes() == 0

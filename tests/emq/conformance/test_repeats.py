@@ -44,23 +44,23 @@ def repeats(conn: emq.Connector, queue: str, clock: Clock) -> Repeats:
 async def test_registering_a_repeat_again_keeps_its_schedule_and_updates_its_payload(
     repeats: Repeats, clock: Clock
 ) -> None:
-    assert await repeats.every("sweep", 60_000, "old")
+    assert await repeats.every("sweep", every_ms=60_000, payload="old")
     clock.ms += 500
 
-    assert not await repeats.every("sweep", 60_000, "new")
+    assert not await repeats.every("sweep", every_ms=60_000, payload="new")
     assert await repeats.browse() == [Repeat("sweep", b"new", 61_000, every_ms=60_000)]
 
     # A different schedule, interval or cron, resets the due time.
-    assert await repeats.every("sweep", 30_000, "new")
+    assert await repeats.every("sweep", every_ms=30_000, payload="new")
     assert await repeats.browse() == [Repeat("sweep", b"new", 31_500, every_ms=30_000)]
     assert await repeats.cron("sweep", "*/5  * * * *", "new", tz="Asia/Kolkata")
     assert await repeats.browse() == [Repeat("sweep", b"new", 300_000, cron="*/5 * * * * Asia/Kolkata")]
-    assert await repeats.every("sweep", 30_000, "new")
+    assert await repeats.every("sweep", every_ms=30_000, payload="new")
     assert [repeat.cron for repeat in await repeats.browse()] == [""]
 
 
 async def test_concurrent_fire_calls_create_one_job(repeats: Repeats, clock: Clock, jobs: emq.Queue) -> None:
-    await repeats.every("sweep", 100, "broom")
+    await repeats.every("sweep", every_ms=100, payload="broom")
     assert await repeats.fire() == 0
     clock.ms += 130
 
@@ -75,7 +75,7 @@ async def test_concurrent_fire_calls_create_one_job(repeats: Repeats, clock: Clo
 
 
 async def test_missed_occurrences_create_one_job(repeats: Repeats, clock: Clock, jobs: emq.Queue) -> None:
-    await repeats.every("sweep", 100, "")
+    await repeats.every("sweep", every_ms=100, payload="")
     clock.ms += 12_345
 
     assert [await repeats.fire(), await repeats.fire()] == [1, 0]
@@ -85,14 +85,14 @@ async def test_missed_occurrences_create_one_job(repeats: Repeats, clock: Clock,
 
 
 async def test_repeat_enqueues_its_jobs_in_its_lane(repeats: Repeats, clock: Clock, jobs: emq.Queue) -> None:
-    await repeats.every("sweep", 100, "broom", group=A)
+    await repeats.every("sweep", every_ms=100, payload="broom", group=A)
     clock.ms += 100
     await repeats.fire()
     assert await jobs.lanes.depths() == {A: 1}
     assert await find_inconsistencies(jobs.conn, jobs.name) == []
 
     # Registering it again without a group takes it out of the lane.
-    assert not await repeats.every("sweep", 100, "broom")
+    assert not await repeats.every("sweep", every_ms=100, payload="broom")
     clock.ms += 100
     await repeats.fire()
     assert await jobs.pending_size() == 1
@@ -101,8 +101,8 @@ async def test_repeat_enqueues_its_jobs_in_its_lane(repeats: Repeats, clock: Clo
 async def test_cancelled_repeat_no_longer_fires(
     repeats: Repeats, clock: Clock, jobs: emq.Queue, keys: Keyspace
 ) -> None:
-    await repeats.every("sweep", 100, "")
-    await repeats.every("broken off", 100, "")
+    await repeats.every("sweep", every_ms=100, payload="")
+    await repeats.every("broken off", every_ms=100, payload="")
     assert await repeats.cancel("sweep")
     assert not await repeats.cancel("sweep")
     # A cancellation that races with a registration can leave a name without a record.
@@ -159,7 +159,7 @@ async def test_corrupt_repeat_is_logged_once_and_does_not_affect_the_others(
 async def test_stored_repeats_are_readable_by_echomq(jobs: emq.Queue) -> None:
     await jobs.repeats.cron("sweep", "0 9 * * *", "broom")
     await jobs.repeats.cron("digest", "0 9 * * *", "news")
-    await jobs.repeats.every("sweep", 60_000, "broom")
+    await jobs.repeats.every("sweep", every_ms=60_000, payload="broom")
 
     assert await find_incompatibilities(jobs.conn, jobs.name) == []
     assert await ignored_keys(jobs.conn, jobs.name) == {"cron", "wake:emq"}
@@ -167,8 +167,8 @@ async def test_stored_repeats_are_readable_by_echomq(jobs: emq.Queue) -> None:
 
 async def test_promote_reports_when_the_next_repeat_is_due(jobs: emq.Queue, make: Maker) -> None:
     assert await jobs.promote_and_look() == (0, None)
-    await jobs.enqueue_in(emq.mint("JOB"), "", 80_000_000)
-    await jobs.repeats.every("sweep", 60_000, "")
+    await jobs.enqueue_in(emq.mint("JOB"), "", delay_ms=80_000_000)
+    await jobs.repeats.every("sweep", every_ms=60_000, payload="")
 
     _, left_ms = await jobs.promote_and_look()
     assert left_ms is not None
@@ -211,7 +211,7 @@ async def test_without_overlap_occurrences_are_skipped_until_the_previous_job_en
     async def jobs_after_a_period() -> int:
         # A program registers its repeats each time it starts.
         if kind == "every":
-            await repeats.every("report", 60_000, "x", overlap=False)
+            await repeats.every("report", every_ms=60_000, payload="x", overlap=False)
         else:
             await repeats.cron("report", "* * * * *", "x", overlap=False)
         clock.ms += 60_000
@@ -245,7 +245,7 @@ async def test_rescheduled_repeat_waits_for_its_previous_job_unless_overlap_is_a
 ) -> None:
     pending = []
     for every_ms, overlap in ((100, False), (200, False), (200, True)):
-        await repeats.every("report", every_ms, "x", overlap=overlap)
+        await repeats.every("report", every_ms=every_ms, payload="x", overlap=overlap)
         clock.ms += every_ms
         await repeats.fire()
         pending.append(await jobs.pending_size())
@@ -255,11 +255,11 @@ async def test_rescheduled_repeat_waits_for_its_previous_job_unless_overlap_is_a
 
 async def test_every_accepts_a_timedelta(repeats: Repeats) -> None:
     assert await repeats.every("report", timedelta(minutes=1), "x")
-    assert not await repeats.every("report", 60_000, "x")
+    assert not await repeats.every("report", every_ms=60_000, payload="x")
 
     for too_short in (timedelta(0), timedelta(microseconds=900), timedelta(seconds=-1)):
         with pytest.raises(MalformedArgument, match="at least one millisecond"):
-            await repeats.every("report", too_short, "x")
+            await repeats.every("report", every_ms=too_short, payload="x")
 
 
 @pytest.fixture
@@ -273,7 +273,7 @@ async def test_fire_warns_hourly_while_runs_pile_up(
     repeats: Repeats, clock: Clock, caplog: pytest.LogCaptureFixture, overlap: bool, warnings: list[int]
 ) -> None:
     for expected in warnings:
-        await repeats.every("report", 1_800_000, "x", overlap=overlap)
+        await repeats.every("report", every_ms=1_800_000, payload="x", overlap=overlap)
         clock.ms += 1_800_000
         assert await repeats.fire() == 1
         assert len(records(caplog, "emq.repeats.piling_up")) == expected
@@ -283,7 +283,7 @@ async def test_fire_warns_hourly_while_runs_pile_up(
 async def test_fire_does_not_warn_about_slow_runs_between_finished_ones(
     repeats: Repeats, clock: Clock, jobs: emq.Queue, caplog: pytest.LogCaptureFixture
 ) -> None:
-    await repeats.every("report", 100, "x")
+    await repeats.every("report", every_ms=100, payload="x")
     for finishes in (False, False, True, False, False, True):
         clock.ms += 100
         await repeats.fire()

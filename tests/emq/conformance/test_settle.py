@@ -109,7 +109,7 @@ async def test_retry_schedules_the_job_stores_its_error_and_advances_the_token(
 
 
 async def test_retry_wakes_a_worker_only_if_the_job_is_the_next_one_due(jobs: emq.Queue, make: Maker) -> None:
-    await jobs.enqueue_in(emq.mint("JOB"), b"", 30_000)
+    await jobs.enqueue_in(emq.mint("JOB"), b"", delay_ms=30_000)
     claim = await make.active()
     await make.clear_wake_tokens()
     await jobs.retry(claim.id, claim.token, delay_ms=60_000)

@@ -60,7 +60,7 @@ async def test_only_retries_run_early(jobs):
     unknown = await start(jobs)
     await jobs.defer(unknown.id, unknown.token, delay_ms=WEEK_MS, wait_ms=WEEK_MS, reason="unknown task")
     reminder, debounced = emq.mint_many("JOB", 2)
-    await jobs.enqueue_in(reminder, MAIL, WEEK_MS)
+    await jobs.enqueue_in(reminder, MAIL, delay_ms=WEEK_MS)
     await jobs.enqueue(debounced, MAIL, key="a", debounce_ms=3_600_000)
     running = (await start(jobs)).id
 
@@ -201,7 +201,7 @@ async def test_a_parent_is_removed_only_once_its_children_have_ended(jobs):
 
 
 async def test_a_repeat_without_overlap_fires_again(jobs):
-    await jobs.repeats.every("mail", WEEK_MS, MAIL, overlap=False)
+    await jobs.repeats.every("mail", every_ms=WEEK_MS, payload=MAIL, overlap=False)
     assert await jobs.repeats.run("mail")
     assert not await jobs.repeats.run("mail")
 

@@ -91,7 +91,7 @@ async def test_later_outcome_frees_the_lane_and_uses_no_attempt(
     async def handle(job: emq.HeldJob) -> None:
         seen.append((job.id, job.attempt, job.token))
         if job.id == first and job.token < 4:
-            raise emq.Later(60_000)
+            raise emq.Later(delay_ms=60_000)
 
     options = emq.WorkerOptions(beat_ms=50, max_attempts=2)
     async with running(emq.Worker(conn.queue(lanes.name), handle, options=options)) as worker:
@@ -113,7 +113,7 @@ async def test_batch_handler_can_return_later_for_some_jobs(conn: emq.Connector,
     waits, done = await fill(lanes, A, 1), await fill(lanes, B, 2)
 
     async def handle(jobs: Sequence[emq.HeldJob]) -> dict[str, emq.Outcome]:
-        return {job.id: emq.Later(60_000) for job in jobs if job.id in waits}
+        return {job.id: emq.Later(delay_ms=60_000) for job in jobs if job.id in waits}
 
     async with running(emq.Worker(conn.queue(lanes.name), batch=handle)) as worker:
         await until(lambda: worker.stats.delayed == 1 and worker.stats.completed == len(done))
@@ -125,8 +125,8 @@ async def test_batch_handler_can_return_later_for_some_jobs(conn: emq.Connector,
 
 @pytest.mark.parametrize("delay", [-1, 1.5, None, True, "5"])
 def test_later_outcome_rejects_an_invalid_delay(delay: int) -> None:
-    with pytest.raises(ValueError, match="delay_ms must be"):
-        emq.Later(delay)
+    with pytest.raises(ValueError, match="delay_ms"):
+        emq.Later(delay_ms=delay)
 
 
 async def test_max_attempts_can_be_a_function_of_the_claim(conn: emq.Connector, lanes: emq.Lanes) -> None:

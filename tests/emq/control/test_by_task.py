@@ -203,7 +203,7 @@ async def test_browse_by_task_pages_through_lanes(emq_, jobs):
 async def test_browse_by_task_continues_when_jobs_leave_the_schedule(jobs, monkeypatch):
     ids = emq.mint_many("JOB", 5)
     for hours, (id, task) in enumerate(zip(ids, ["mail"] + ["other"] * 4, strict=True), 1):
-        await jobs.enqueue_in(id, call(task), hours * 3_600_000)
+        await jobs.enqueue_in(id, call(task), delay_ms=hours * 3_600_000)
     read_labels = Search.labels
 
     async def remove_and_read(self, page):
@@ -289,7 +289,7 @@ async def test_priority_lanes_show_their_priority(emq_, jobs):
 async def test_a_django_task_is_selected_by_its_path_and_shows_only_its_arguments(emq_, jobs):
     payload = Call("default", ["Ada"], {"urgent": True}).payload("shop.tasks.mail")
     await fail(jobs, payload)
-    await jobs.repeats.every("django:default:shop.tasks.mail", 600_000, payload)
+    await jobs.repeats.every("django:default:shop.tasks.mail", every_ms=600_000, payload=payload)
 
     printed = (await emq_("dead", "--task", "shop.tasks.mail")).stdout
     await emq_("repeats", "--run", "shop.tasks.mail")

@@ -356,7 +356,7 @@ async def test_repeats_are_listed_with_their_schedule_and_next_time(
     emq_: Run, made: Maker, queue: str
 ) -> None:
     group = emq.group("CUS", 7)
-    await made.jobs.repeats.every("sweep", 1_500, "broom", group=group)
+    await made.jobs.repeats.every("sweep", every_ms=1_500, payload="broom", group=group)
     await made.conn.command("ZADD", made.keys.repeat, 2_000, "sweep")
 
     assert lines(await emq_("repeats", "--json")) == [

@@ -50,8 +50,8 @@ async def test_every_page_escapes_job_data(make: Maker, lanes: emq.Lanes, queue:
     minted = {emq.mint("JOB"): payload for payload in PAYLOADS}
     await jobs.enqueue_many(minted.items())
     await fill(lanes, A, 2)
-    await jobs.enqueue_in(emq.mint("JOB"), HOSTILE, 90_000)
-    await jobs.repeats.every(HOSTILE, 90_000, HOSTILE)
+    await jobs.enqueue_in(emq.mint("JOB"), HOSTILE, delay_ms=90_000)
+    await jobs.repeats.every(HOSTILE, every_ms=90_000, payload=HOSTILE)
     child = emq.mint("JOB")
     await jobs.flows.enqueue(emq.Flow((emq.mint("JOB"), HOSTILE), [(child, HOSTILE)]))
     await make.conn.command("SET", f"emq:{{{queue}.broken}}:pending", "no zset")

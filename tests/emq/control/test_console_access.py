@@ -57,7 +57,7 @@ async def test_post_that_accepts_an_event_stream_gets_a_redirect_instead(address
 async def test_every_route_refuses_a_queue_that_the_console_does_not_serve(make: Maker, queue: str) -> None:
     site, hidden = console.Site(make.conn, [f"{queue}.other"]), make.conn.queue(queue)
     id = (await make.dead()).id
-    await hidden.repeats.every("report", 60_000, "")
+    await hidden.repeats.every("report", every_ms=60_000, payload="")
 
     for tab in (*TABS, "job", "task"):
         path = f"queue/{queue}/{tab}".rstrip("/")

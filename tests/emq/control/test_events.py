@@ -108,9 +108,9 @@ async def test_worker_publishes_an_event_for_each_outcome(
 
     async def handle(job: emq.HeldJob) -> None:
         if job.id == later:
-            raise emq.Later(60_000)
+            raise emq.Later(delay_ms=60_000)
         if job.id == again:
-            raise emq.Again(60_000, error='not "now"')
+            raise emq.Again(delay_ms=60_000, error='not "now"')
         if job.id == hopeless:
             raise emq.Dead("never")
 

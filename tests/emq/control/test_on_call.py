@@ -37,7 +37,7 @@ def site(jobs):
 async def test_the_first_page_and_stats_report_the_same_problems_with_working_links(emq_, jobs, site):
     await fail(jobs, call("mail"))
     await jobs.enqueue(emq.encode("JOB", 1), "")
-    await jobs.repeats.every("report", 60_000, "")
+    await jobs.repeats.every("report", every_ms=60_000, payload="")
     await jobs.conn.command("ZADD", Keyspace(jobs.name).repeat, 1, "report")
     await add_worker(jobs, silent_ms=60_000)
     await add_runs(jobs, runs_of("mail", [5] * 9, failures=9, outcome="dead"))
@@ -135,7 +135,7 @@ async def test_tasks_are_ranked_sorted_and_searched(emq_, jobs, site):
 
 async def test_a_repeat_shows_its_last_run_and_runs_on_demand(emq_, jobs, site):
     path = f"queue/{jobs.name}/repeats"
-    await jobs.repeats.every("task:report", 600_000, call("report"), overlap=False)
+    await jobs.repeats.every("task:report", every_ms=600_000, payload=call("report"), overlap=False)
     await add_last_run(jobs, "task:report", ago_ms=33 * 3_600_000)
 
     assert lines(await emq_("repeats", "--json"))[0]["last_run"]["duration_ms"] == 1_500

@@ -40,7 +40,7 @@ async def command_pages(url: str, *words: str) -> list[dict[str, Any]]:
 async def test_all_repeats_are_listed(jobs: emq.Queue, valkey_url: str) -> None:
     names = [f"report-{n:04}" for n in range(1_050)]
     for name in names:
-        await jobs.repeats.every(name, 3_600_000, "")
+        await jobs.repeats.every(name, every_ms=3_600_000, payload="")
 
     assert sorted(repeat.name for repeat in await jobs.repeats.browse()) == names
     assert sorted(row["name"] for row in await command_pages(valkey_url, "repeats", jobs.name)) == names
@@ -91,7 +91,7 @@ async def test_bad_offset_still_shows_a_page(jobs: emq.Queue, offset: str) -> No
 
 
 async def test_repeat_with_control_characters_can_be_cancelled(jobs: emq.Queue) -> None:
-    await jobs.repeats.every(f"{HOSTILE}\r%41", 3_600_000, "")
+    await jobs.repeats.every(f"{HOSTILE}\r%41", every_ms=3_600_000, payload="")
     (value,) = re.findall(r'name="quoted_name" value="([^"]+)"', await console_pages(jobs, "repeats"))
 
     await press(console.Site(jobs.conn), f"queue/{jobs.name}/repeats", "cancel", quoted_name=value)

@@ -110,8 +110,8 @@ async def with_an_idle_worker(queue):
         in_a_paused_lane,
         with_an_idle_worker,
         lambda queue: queue.enqueue(ID, ""),
-        lambda queue: queue.enqueue_in(ID, "", 60_000),
-        lambda queue: queue.repeats.every("report", 60_000, ""),
+        lambda queue: queue.enqueue_in(ID, "", delay_ms=60_000),
+        lambda queue: queue.repeats.every("report", every_ms=60_000, payload=""),
         lambda queue: queue.repeats.cron("report", "0 9 * * *", ""),
         lambda queue: queue.flows.enqueue(
             emq.Flow((ID, ""), [emq.Child((emq.mint("JOB"), ""), queue="other")])
@@ -147,7 +147,7 @@ async def test_drain_refuses_an_empty_selection(command, emq_conn, words):
 async def test_drain_refuses_a_flag_that_contradicts_a_lane(command, emq_conn, flag):
     mail = emq_conn.queue("mail")
     await mail.lanes.enqueue(LANE, ID, "")
-    await mail.lanes.enqueue_in(LANE, delayed_id := emq.mint("JOB"), "", 3_600_000)
+    await mail.lanes.enqueue_in(LANE, delayed_id := emq.mint("JOB"), "", delay_ms=3_600_000)
 
     refused = await command("drain", "mail", "--lane", "CUS:7", flag, "--yes", code=2)
 
@@ -180,7 +180,7 @@ async def test_setting_a_rate_again_lets_no_more_jobs_through(command, emq_conn,
 async def test_tables_and_errors_print_names_as_they_are(command, emq_conn, monkeypatch):
     monkeypatch.setenv("COLUMNS", "200")
     name = "report:email:[bold]42"
-    await emq_conn.queue("mail").repeats.every(name, 3_600_000, "")
+    await emq_conn.queue("mail").repeats.every(name, every_ms=3_600_000, payload="")
     await emq_conn.queue("mail").enqueue(ID, name)
 
     for listing in ("repeats", "browse"):

@@ -33,7 +33,7 @@ async def stage(jobs, task):
     ids = await fail(jobs, call(task)) + await fail(jobs, call(task), call(task), max_attempts=2)
     *waiting, delayed, other = emq.mint_many("JOB", 5)
     await jobs.enqueue_many([*((id, call(task)) for id in waiting), (other, call("other"))])
-    await jobs.enqueue_in(delayed, call(task), WEEK_MS)
+    await jobs.enqueue_in(delayed, call(task), delay_ms=WEEK_MS)
     return [*ids, *waiting, delayed]
 
 
@@ -161,7 +161,7 @@ async def test_acting_on_two_tasks_in_a_backlog_while_a_worker_runs(own_real_ser
     async with emq.connect(url) as conn:
         jobs = conn.queue("cm")
         retries = await fail(jobs, *[call("sync")] * 150, max_attempts=2)
-        await jobs.enqueue_in(reminder := emq.mint("JOB"), call("sync"), WEEK_MS)
+        await jobs.enqueue_in(reminder := emq.mint("JOB"), call("sync"), delay_ms=WEEK_MS)
         ids = emq.mint_many("JOB", 2_000)
         tasks = {id: call("newsletter" if n % 2 else "receipt") for n, id in enumerate(ids)}
         await jobs.enqueue_many([(id, tasks[id]) for id in ids[:1_000]])

@@ -289,8 +289,8 @@ def test_flags_become_worker_options() -> None:
     def summary(options: emq.WorkerOptions) -> tuple[object, ...]:
         return options.prefetch, options.grace_ms, repr(options.backoff)
 
-    assert summary(default.options()) == (None, 7_000, "exponential(1000, 60000)")
-    assert summary(given.options()) == (0, 1_500, "fixed(5000)")
+    assert summary(default.options()) == (None, 7_000, "exponential(first_ms=1000, cap_ms=60000)")
+    assert summary(given.options()) == (0, 1_500, "fixed(ms=5000)")
     assert default.shutdown_s == 9
 
 

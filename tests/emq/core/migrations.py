@@ -89,7 +89,7 @@ class Workload:
             [(emq.group("CUS", at % 7), *self._job()) for at in range(mixed)]
         )
         for at in range(plain):
-            verdicts.append(await queue.enqueue_in(*self._job(), at + 1))
+            verdicts.append(await queue.enqueue_in(*self._job(), delay_ms=at + 1))
         for home, away in ((queue, other), (other, queue)):
             verdicts += await home.flows.enqueue_many(
                 emq.Flow(self._job(), [self._job(), emq.Child(self._job(), queue=away.name)])

@@ -173,7 +173,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
         "repeat_register",
         "Repeats.every",
         1,
-        lambda jobs, _: Repeats(jobs._conn, "cm", clock=int).every("x", 5, ""),
+        lambda jobs, _: Repeats(jobs._conn, "cm", clock=int).every("x", every_ms=5, payload=""),
     ),
     (
         "repeat_register",

@@ -23,7 +23,7 @@ def test_a_duration_is_rounded_up_to_milliseconds(duration, ms):
 def test_backoffs_and_outcomes_accept_a_timedelta():
     assert emq.fixed(SECOND)(5) == 1_000
     assert [emq.doubling(SECOND, MINUTE)(attempt) for attempt in (1, 2, 9)] == [1_000, 2_000, 60_000]
-    assert repr(emq.exponential(SECOND, MINUTE)) == "exponential(1000, 60000)"
+    assert repr(emq.exponential(SECOND, MINUTE)) == "exponential(first_ms=1000, cap_ms=60000)"
     assert emq.full_jitter(lambda attempt: attempt * SECOND, dice=lambda: 0.5)(4) == 2_000
     assert emq.Again(MINUTE).delay_ms == emq.Later(MINUTE).delay_ms == 60_000
     with pytest.raises(ValueError, match="at least 0"):
@@ -41,7 +41,7 @@ async def test_enqueue_in_accepts_a_timedelta(jobs):
 DURATION_NAME = re.compile(
     r"(^|_)(ms|s|seconds|timeout|delays?|ttl|debounce|backoff|interval|period|grace|age)$"
 )
-DURATION_TYPE = re.compile(r"\b(timedelta|Duration|Milliseconds|datetime)\b")
+DURATION_TYPE = re.compile(r"\b(timedelta|Duration|Milliseconds|Span|datetime)\b")
 
 EXEMPT = {
     "Connector",  # only `connect` creates one

@@ -55,7 +55,7 @@ def test_value_reprs_are_short_and_informative() -> None:
     assert repr(emq.Claim(ID, b"x" * 1_000_060, 2)).endswith("xxx' and 1,000,000 more bytes>")
     assert repr(Minter(7)) == "<Minter on node 7>"
     assert repr(Keyspace("mail")) == "<Keyspace emq:{mail}:*>"
-    assert repr(full_jitter(doubling(1, 9))) == "full_jitter(doubling(1, 9))"
+    assert repr(full_jitter(doubling(first_ms=1, cap_ms=9))) == "full_jitter(doubling(first_ms=1, cap_ms=9))"
     assert "0x" not in repr(emq.WorkerOptions())
     assert "redis.call" not in repr(script("enqueue"))
     assert "letter'" not in repr(dead_letter(ID, {"payload": b"a letter"}))

@@ -69,7 +69,7 @@ async def test_an_unavailable_parent_stalls_neither_jobs_nor_other_parents_nor_s
     for timeout in (
         "connection.eviction.TIMEOUT_S",
         "connection.native._PROBE_TIMEOUT_S",
-        "nodes.RELEASE_TIMEOUT_S",
+        "connection.nodes.RELEASE_TIMEOUT_S",
     ):
         monkeypatch.setattr(f"emq.{timeout}", 0.2)
     names = (f"{fault}.{at}" for at in range(100))
@@ -92,7 +92,7 @@ async def test_an_unavailable_parent_stalls_neither_jobs_nor_other_parents_nor_s
                 migration.begin()
             async with working(children, succeed, grace_ms=2_000 * TIMEOUT_S), working(healthy, succeed):
                 assert await healthy.result(free[0]) == b"done"
-                await children.enqueue_in(*scheduled, 10)
+                await children.enqueue_in(*scheduled, delay_ms=10)
                 assert await children.result(scheduled[0]) == b"done"
         finally:
             os.kill(pid, signal.SIGCONT)

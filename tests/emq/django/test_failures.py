@@ -26,7 +26,7 @@ pytestmark = pytest.mark.slow
         (emq.Again(), 1, "dead", 1),
         (emq.Again(), 2, "scheduled", 1),
         (emq.Dead("no"), 2, "dead", 1),
-        (emq.Later(600_000), 1, "scheduled", 0),
+        (emq.Later(delay_ms=600_000), 1, "scheduled", 0),
         (Unrunnable("needs a newer worker"), 1, "scheduled", 0),
     ],
     ids=repr,

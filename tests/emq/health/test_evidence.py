@@ -135,7 +135,7 @@ async def test_a_hung_run_with_a_key_is_a_problem_once_a_call_waits_for_it(app, 
 
 async def test_each_postponement_is_counted_once_and_ends_no_streak(jobs):
     async def handle(job):
-        raise emq.Later(HOUR_MS)
+        raise emq.Later(delay_ms=HOUR_MS)
 
     async def postponed():
         return sum(minute.postponed for minute in (await gather_facts(jobs)).recent.get("poll", ()))
@@ -313,7 +313,9 @@ async def test_a_server_is_full_although_a_finished_job_has_made_room_for_one_mo
             await queue.lanes.enqueue(emq.group("CUS", 1), id, payload)
         else:
             await (
-                queue.enqueue(id, payload) if place == "pending" else queue.enqueue_in(id, payload, HOUR_MS)
+                queue.enqueue(id, payload)
+                if place == "pending"
+                else queue.enqueue_in(id, payload, delay_ms=HOUR_MS)
             )
 
     async def leave_room(size):

@@ -108,9 +108,11 @@ class RandomWalk:
         if how == 0:
             await self.jobs.enqueue_many([(self._id(), b"x") for _ in range(3)])
         elif how == 1:
-            await self.lanes.enqueue_in(self._group(), self._id(), b"x", self._rng.choice([0, 60_000]))
+            await self.lanes.enqueue_in(
+                self._group(), self._id(), b"x", delay_ms=self._rng.choice([0, 60_000])
+            )
         elif how == 2:
-            await self.jobs.enqueue_in(self._id(), b"x", self._rng.choice([0, 60_000]))
+            await self.jobs.enqueue_in(self._id(), b"x", delay_ms=self._rng.choice([0, 60_000]))
         else:
             await self.lanes.enqueue_many([(self._group(), self._id(), self._payload()) for _ in range(4)])
 
@@ -155,7 +157,7 @@ class RandomWalk:
 
     async def _repeat(self) -> None:
         await self.jobs.repeats.every(
-            "report", 60_000, b"x", group=self._lane(), overlap=self._rng.random() < 0.5
+            "report", every_ms=60_000, payload=b"x", group=self._lane(), overlap=self._rng.random() < 0.5
         )
         await self._conn.command("ZADD", self._keys.repeat, 1_600_000_000_000, "report")
         await self.jobs.repeats.fire()

@@ -117,12 +117,14 @@ async def test_an_idle_worker_stays_within_its_daily_budget(
 @pytest.mark.parametrize(
     ("change", "ticks"),
     [
-        pytest.param(lambda repeats: repeats.every("new", 60_000_000, "a"), 1, id="added"),
+        pytest.param(lambda repeats: repeats.every("new", every_ms=60_000_000, payload="a"), 1, id="added"),
         pytest.param(lambda repeats: repeats.cron("new", "0 3 29 2 *", "a"), 1, id="added cron"),
         pytest.param(lambda repeats: repeats.cancel("later"), 1, id="cancelled"),
-        pytest.param(lambda repeats: repeats.every("later", 30_000_000, "a"), 1, id="rescheduled"),
         pytest.param(
-            lambda repeats: repeats.every("later", 20_000_000, "b"),
+            lambda repeats: repeats.every("later", every_ms=30_000_000, payload="a"), 1, id="rescheduled"
+        ),
+        pytest.param(
+            lambda repeats: repeats.every("later", every_ms=20_000_000, payload="b"),
             maintenance.COPY_INTERVAL_TICKS,
             id="payload",
         ),
@@ -140,8 +142,8 @@ async def test_a_changed_repeat_is_copied_in_time_to_be_restored(
     async with emq.connect(own_real_server.url) as conn:
         jobs = conn.queue("default")
         idle = IdleWorker(jobs, app, 1, monkeypatch)
-        await jobs.repeats.every("sooner", 10_000_000, "a")
-        await jobs.repeats.every("later", 20_000_000, "a")
+        await jobs.repeats.every("sooner", every_ms=10_000_000, payload="a")
+        await jobs.repeats.every("later", every_ms=20_000_000, payload="a")
         await idle.tick(1)
         await change(jobs.repeats)
         await idle.tick(ticks)

@@ -108,7 +108,7 @@ async def test_batch_has_one_span_linked_to_the_traces_of_its_jobs(
 
 async def test_later_outcome_does_not_mark_the_span_as_an_error() -> None:
     async def wait(job: HeldJob) -> None:
-        raise emq.Later(5)
+        raise emq.Later(delay_ms=5)
 
     assert isinstance(await trace_jobs(held_job(), wait), emq.Later)
 

@@ -102,7 +102,7 @@ async def test_each_occurrence_creates_one_job_even_if_the_firing_workers_are_ki
     # More repeats than one step handles. The queue is paused so that their jobs can be counted.
     mail, keys, rng, rounds = conn.queue(queue), Keyspace(queue), random.Random(7), 3
     names = [str(number) for number in range(1_300)]
-    await asyncio.gather(*(mail.repeats.every(name, 10**14, name) for name in names))
+    await asyncio.gather(*(mail.repeats.every(name, every_ms=10**14, payload=name) for name in names))
     await mail.admin.pause()
 
     def worker(name: str) -> WorkerProcess:
@@ -172,7 +172,7 @@ async def test_worker_fires_due_repeats_without_waiting_for_its_tick(conn: emq.C
     async with running(worker):
         await until(lambda: given == [b"theirs"] and worker._waiting.pop is not None)
 
-        await mail.repeats.every("ours", 50, "ours")
+        await mail.repeats.every("ours", every_ms=50, payload="ours")
 
         await until(lambda: given.count(b"ours") >= 3)
 

@@ -155,7 +155,7 @@ async def test_leases_are_kept_over_a_slow_connection(
         emq.ServerRefused("OOM", "the server is full"),
         HandshakeRefused("NOAUTH", "who are you"),
         VersionMismatch("echomq:9.9.9", "echomq:3.0.0"),
-        emq.Again(5, error="later"),
+        emq.Again(delay_ms=5, error="later"),
     ],
     ids=lambda error: type(error).__name__,
 )

@@ -36,7 +36,7 @@ def test_single_enqueues_do_not_wake_the_event_loop(
         verdicts = [
             mail.enqueue(one, "é"),
             mail.enqueue(one, "é"),
-            mail.enqueue_in(two, b"", 60_000),
+            mail.enqueue_in(two, b"", delay_ms=60_000),
             mail.lanes.enqueue(lane, three, ""),
             mail.enqueue(four, "", key="invoice").verdict,
         ]

@@ -55,10 +55,10 @@ async def test_skip_delays_runs_jobs_and_retries_in_due_order_within_one_lifespa
     async def send(job: emq.HeldJob) -> None:
         job.state.append(job.payload.decode())
         if job.payload == b"retried" and job.attempt < 3:
-            raise emq.Again(2 * hour)
+            raise emq.Again(delay_ms=2 * hour)
 
     for payload, hours in [("day", 24), ("four", 4), ("retried", 1)]:
-        await mail.enqueue_in(emq.mint("JOB"), payload, hours * hour)
+        await mail.enqueue_in(emq.mint("JOB"), payload, delay_ms=hours * hour)
     options = emq.WorkerOptions(lifespan=lifespan)
     assert (await run_until_empty(mail, send)).claimed == 0
 
@@ -71,7 +71,7 @@ async def test_skip_delays_runs_jobs_and_retries_in_due_order_within_one_lifespa
 
 async def test_skip_delays_gives_up_on_a_job_that_always_postpones_itself(emq_conn, monkeypatch) -> None:
     async def postpone(job: emq.HeldJob) -> None:
-        raise emq.Later(60_000)
+        raise emq.Later(delay_ms=60_000)
 
     monkeypatch.setattr("emq.testing.MAX_IDLE_SKIPS", 3)
     await emq_conn.queue("mail").enqueue(emq.mint("JOB"), "")

@@ -20,11 +20,11 @@ async def test_until_empty_retries_failures_and_leaves_future_jobs_scheduled(
 ) -> None:
     await enqueued(jobs, 40)
     late, dead = await enqueued(jobs, 2)
-    await jobs.enqueue_in(emq.mint("JOB"), b"", 600_000)
+    await jobs.enqueue_in(emq.mint("JOB"), b"", delay_ms=600_000)
 
     async def handle(job: emq.HeldJob) -> None:
         if job.id == late:
-            raise emq.Later(600_000)
+            raise emq.Later(delay_ms=600_000)
         if job.attempt < 3 or job.id == dead:
             raise RuntimeError("not yet")
 

@@ -71,7 +71,7 @@ async def test_batch_handler_returns_an_outcome_per_job(
     done, unnamed, again, dead = await enqueued(jobs, 4)
 
     async def handle(batch: Sequence[HeldJob]) -> Mapping[str, Outcome]:
-        return {done: DONE, again: Again(60_000, error="not yet"), dead: Dead("hopeless")}
+        return {done: DONE, again: Again(delay_ms=60_000, error="not yet"), dead: Dead("hopeless")}
 
     async with running(Worker(conn.queue(queue), batch=handle)) as worker:
         await until(lambda: worker.stats.dead == 1 and worker.stats.completed == 2)
@@ -126,7 +126,7 @@ async def test_handler_can_raise_again_or_dead(conn: emq.Connector, jobs: emq.Qu
     again, dead = await enqueued(jobs, 2)
 
     async def handle(job: HeldJob) -> None:
-        raise Again(45_000, error="closed today") if job.id == again else Dead("gone for good")
+        raise Again(delay_ms=45_000, error="closed today") if job.id == again else Dead("gone for good")
 
     began = time.time()
     async with running(Worker(conn.queue(queue), handle)) as worker:
@@ -141,14 +141,14 @@ async def test_handler_can_raise_again_or_dead(conn: emq.Connector, jobs: emq.Qu
 
 async def test_exponential_backoff_doubles_up_to_its_cap() -> None:
     shortest, longest = (
-        exponential(1_000, 60_000, dice=lambda: 0.0),
-        exponential(1_000, 60_000, dice=lambda: 1.0),
+        exponential(first_ms=1_000, cap_ms=60_000, dice=lambda: 0.0),
+        exponential(first_ms=1_000, cap_ms=60_000, dice=lambda: 1.0),
     )
 
     assert [longest(attempt) for attempt in (1, 2, 3, 7, 100_000)] == [1_000, 2_000, 4_000, 60_000, 60_000]
     assert [shortest(attempt) for attempt in (1, 2, 3, 7, 100_000)] == [500, 1_000, 2_000, 30_000, 30_000]
     with pytest.raises(ValueError, match="first_ms <= cap_ms"):
-        exponential(10, 5)
+        exponential(first_ms=10, cap_ms=5)
 
 
 async def test_job_that_used_its_attempts_on_expired_leases_is_dead_lettered_without_running(
@@ -242,7 +242,7 @@ async def test_an_idle_worker_reaps_and_promotes(conn: emq.Connector, jobs: emq.
     assert await jobs.claim() is not None
     await expire_lease(conn, queue, lapsed)
     later = emq.mint("JOB")
-    await jobs.enqueue_in(later, b"", 100)
+    await jobs.enqueue_in(later, b"", delay_ms=100)
     given: list[str] = []
 
     async def handle(job: HeldJob) -> None:

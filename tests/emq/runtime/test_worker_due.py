@@ -10,7 +10,7 @@ import emq
 from emq.backoff import fixed
 from tests.support.waiting import running, until
 
-NO_BEAT = emq.WorkerOptions(beat_ms=600_000, backoff=fixed(60))
+NO_BEAT = emq.WorkerOptions(beat_ms=600_000, backoff=fixed(ms=60))
 
 
 @pytest.fixture
@@ -27,7 +27,7 @@ def worker(conn: emq.Connector, queue: str, given: list[str]) -> emq.Worker:
         if job.payload == b"twice" and job.attempt == 1:
             raise emq.Again
         if job.payload == b"later" and job.token == 1:
-            raise emq.Later(60)
+            raise emq.Later(delay_ms=60)
 
     return emq.Worker(conn.queue(queue), each, options=NO_BEAT)
 
@@ -40,9 +40,9 @@ async def test_job_scheduled_while_the_worker_is_idle_starts_when_due(
     async with running(worker):
         await until(lambda: worker._waiting.pop is not None)
         began = time.monotonic()
-        await jobs.enqueue_in(distant, b"", 600_000)
-        await jobs.enqueue_in(first, b"", 100)
-        await jobs.enqueue_in(second, b"", 300)
+        await jobs.enqueue_in(distant, b"", delay_ms=600_000)
+        await jobs.enqueue_in(first, b"", delay_ms=100)
+        await jobs.enqueue_in(second, b"", delay_ms=300)
         await until(lambda: len(given) == 2)
 
     assert given == [first, second]
@@ -54,7 +54,7 @@ async def test_job_scheduled_before_the_worker_started_runs_when_due(
 ) -> None:
     id = emq.mint("JOB")
     began = time.monotonic()
-    await jobs.enqueue_in(id, b"", 300)
+    await jobs.enqueue_in(id, b"", delay_ms=300)
     async with running(worker):
         await until(lambda: given == [id])
         waited = time.monotonic() - began
@@ -85,7 +85,7 @@ async def test_worker_does_not_poll_for_a_distant_job(
         return await promote(self, limit)
 
     monkeypatch.setattr("emq.queue.base.QueueBase._promote_once", recording_promote)
-    await jobs.enqueue_in(emq.mint("JOB"), b"", 3_600_000)
+    await jobs.enqueue_in(emq.mint("JOB"), b"", delay_ms=3_600_000)
 
     async with running(worker):
         await until(lambda: worker._waiting.pop is not None and len(promote_calls) >= 1)

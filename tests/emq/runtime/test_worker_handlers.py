@@ -237,7 +237,7 @@ async def test_outcomes_validate_their_arguments_on_creation(monkeypatch: pytest
     for outcome in (Again, emq.Later):
         for odd in (-1, 1.5, True, 10**15):
             with pytest.raises(ValueError, match="delay_ms must be"):
-                outcome(odd)  # type: ignore[arg-type]
+                outcome(delay_ms=odd)  # type: ignore[arg-type]
 
     monkeypatch.setattr("emq.results.VALUE_BYTES", 3)
     with pytest.raises(TypeError, match="at most"):
@@ -435,7 +435,7 @@ async def test_an_exception_in_a_batch_dead_letters_only_the_jobs_on_their_last_
 
     first, second = await enqueued(jobs, 2)
     limits = {first: 1, second: 2}
-    options = emq.WorkerOptions(max_attempts=lambda job: limits[job.id], backoff=lambda _: 600_000)
+    options = emq.WorkerOptions(max_attempts=lambda job: limits[job.id], backoff=emq.fixed(ms=600_000))
 
     await emq.Worker(jobs, batch=fail, options=options).run(until_empty=True)
 

@@ -61,7 +61,9 @@ async def test_until_empty_returns_once_only_a_stuck_handler_remains(jobs: emq.Q
         await time_out_in_thread(worker, end)
 
     worker = emq.Worker(
-        jobs, handle, options=emq.WorkerOptions(timeout_ms=TIMEOUT_MS, beat_ms=20, backoff=lambda _: 600_000)
+        jobs,
+        handle,
+        options=emq.WorkerOptions(timeout_ms=TIMEOUT_MS, beat_ms=20, backoff=emq.fixed(ms=600_000)),
     )
     await asyncio.wait_for(worker.run(until_empty=True), 60)
     end.set()

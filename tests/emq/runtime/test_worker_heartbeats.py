@@ -79,8 +79,8 @@ async def test_counts_match_the_attempts_that_ran(jobs: emq.Queue) -> None:
         outcomes = {
             "fails": emq.Again(),
             "dies": emq.Dead("no"),
-            "waits": emq.Later(600_000),
-            "retries": emq.Again(600_000),
+            "waits": emq.Later(delay_ms=600_000),
+            "retries": emq.Again(delay_ms=600_000),
         }
         return outcomes.get(job.task_name)
 
@@ -216,7 +216,7 @@ async def test_a_schedule_keeps_its_own_last_run(jobs: emq.Queue, valkey_url: st
 async def test_a_repeat_from_another_process_gets_its_last_run(jobs: emq.Queue) -> None:
     async with running(emq.Worker(jobs, batch=nothing, options=emq.WorkerOptions(beat_ms=10))):
         await jobs.repeats.every("rarely", timedelta(days=1), "b")
-        await jobs.repeats.every("often", 10, "a")
+        await jobs.repeats.every("often", every_ms=10, payload="a")
 
         assert [*await until(lambda: read_last_runs(jobs, ["often", "rarely"]))] == ["often"]
 

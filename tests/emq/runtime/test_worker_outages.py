@@ -151,7 +151,7 @@ async def test_retry_with_a_lost_reply_is_applied_once(
 
     async def handle(batch: Sequence[HeldJob]) -> None:
         proxy.swallow_replies(match=script("retry").sha)
-        raise Again(3_600_000)
+        raise Again(delay_ms=3_600_000)
 
     conn = await emq.connect(proxy.url)
     async with conn, running(Worker(conn.queue(queue), batch=handle, options=OPTIONS)) as worker:

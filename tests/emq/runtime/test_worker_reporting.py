@@ -52,7 +52,7 @@ async def fail_as_cleo():
 
 @task
 def postpone():
-    raise emq.Later(60_000)
+    raise emq.Later(delay_ms=60_000)
 
 @sign_in.app.task(queue=sys.argv[2], attempts=1, timeout=0.01)
 async def hang():

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
 from typing import Any
 
 import pytest
@@ -52,8 +53,8 @@ async def test_failing_backoff_function_neither_stops_the_worker_nor_strands_job
         given.extend(job.id for job in held)
         raise ValueError("not today")
 
-    def backoff(attempts: int) -> int:
-        return [100][attempts]
+    def backoff(attempts: int) -> timedelta:
+        return [timedelta(milliseconds=100)][attempts]
 
     options = emq.WorkerOptions(beat_ms=100, batch=5, backoff=backoff)
     worker = emq.Worker(conn.queue(queue), batch=batch, options=options)
@@ -63,13 +64,15 @@ async def test_failing_backoff_function_neither_stops_the_worker_nor_strands_job
         await until(lambda: all(given.count(id) >= 2 for id in ids))
 
 
-async def test_backoff_may_return_a_float(conn: emq.Connector, jobs: emq.Queue, queue: str) -> None:
+async def test_backoff_may_return_a_fraction_of_a_millisecond(
+    conn: emq.Connector, jobs: emq.Queue, queue: str
+) -> None:
     await enqueued(jobs, 1)
 
     async def each(job: emq.HeldJob) -> None:
         raise ValueError("not today")
 
-    options = emq.WorkerOptions(beat_ms=100, backoff=lambda attempts: 60_000 * 1.5)  # type: ignore[arg-type, return-value]
+    options = emq.WorkerOptions(beat_ms=100, backoff=lambda attempts: timedelta(milliseconds=90_000.5))
     worker = emq.Worker(conn.queue(queue), each, options=options)
     async with running(worker):
         await until(lambda: worker.stats.retried + worker.stats.refused > 0)
@@ -197,6 +200,6 @@ async def test_unprintable_exception_or_generator_exit_retries_the_job(
     async def each(job: emq.HeldJob) -> None:
         raise error
 
-    worker = emq.Worker(conn.queue(queue), each, options=emq.WorkerOptions(backoff=lambda _: 600_000))
+    worker = emq.Worker(conn.queue(queue), each, options=emq.WorkerOptions(backoff=emq.fixed(ms=600_000)))
     async with running(worker):
         await until(lambda: worker.stats.retried == 1)

@@ -71,7 +71,7 @@ async def test_the_other_steps_run_while_one_fails(
     await jobs.retry(dead.id, dead.token, max_attempts=1)
     await expire_lease(conn, jobs.name, lapsed.id)
     await jobs.enqueue_in(*note.job("promoted"), 0)
-    await jobs.repeats.every("report", 3_600_000, note.job("fired")[1])
+    await jobs.repeats.every("report", every_ms=3_600_000, payload=note.job("fired")[1])
     await conn.command("ZADD", keys.repeat, 1, "report")
     parent, victim, gone = (emq.mint("JOB") for _ in range(3))
     await other.flows.enqueue(emq.Flow((parent, b""), [emq.Child(note.job("child"), queue=jobs.name)]))
@@ -101,9 +101,9 @@ async def test_the_other_steps_run_while_one_fails(
 
 
 async def test_a_repeat_that_cannot_fire_does_not_make_delayed_jobs_wait_for_ticks(conn, jobs, refused):
-    await jobs.repeats.every("report", 3_600_000, b"")
+    await jobs.repeats.every("report", every_ms=3_600_000, payload=b"")
     await conn.command("ZADD", Keyspace(jobs.name).repeat, 1, "report")
-    await jobs.enqueue_in(emq.mint("JOB"), b"", 50)
+    await jobs.enqueue_in(emq.mint("JOB"), b"", delay_ms=50)
     refused.add("repeat_fire")
     worker = emq.Worker(jobs, asyncio.sleep)
 
@@ -114,7 +114,7 @@ async def test_a_repeat_that_cannot_fire_does_not_make_delayed_jobs_wait_for_tic
 
 async def test_a_refused_step_ends_when_another_worker_has_done_its_work(conn, jobs, refused, caplog):
     caplog.set_level(logging.INFO, "emq.worker")
-    await jobs.repeats.every("report", 3_600_000, b"")
+    await jobs.repeats.every("report", every_ms=3_600_000, payload=b"")
     await conn.command("ZADD", Keyspace(jobs.name).repeat, 1, "report")
     upkeep = emq.Worker(jobs, asyncio.sleep)._maintenance
     refused.add("repeat_fire")
@@ -138,7 +138,7 @@ async def test_a_tick_that_cannot_reach_the_server_is_repeated_after_a_backoff(p
 
 
 async def test_until_empty_does_not_wait_for_a_repeat_that_a_full_server_refuses(conn, jobs, refused):
-    await jobs.repeats.every("report", 3_600_000, b"")
+    await jobs.repeats.every("report", every_ms=3_600_000, payload=b"")
     await conn.command("ZADD", Keyspace(jobs.name).repeat, 1, "report")
     refused.add("repeat_fire")
 

@@ -84,7 +84,7 @@ async def _worker_restores_repeats_of_another_process(
     jobs: emq.Queue, server: ServerProcess, caplog: pytest.LogCaptureFixture
 ) -> None:
     async with emq.connect(server.url) as other:
-        await other.queue(jobs.name).repeats.every("often", 20, "tick")
+        await other.queue(jobs.name).repeats.every("often", every_ms=20, payload="tick")
     fired = asyncio.Event()
 
     async def handle(job: emq.HeldJob) -> None:
@@ -111,13 +111,13 @@ async def _only_lost_repeats_are_restored(jobs: emq.Queue, server: ServerProcess
         "cron", "0 9 1 1 *", b"\xff", tz="Asia/Tokyo", group=emq.group("USR", 1), overlap=False
     )
     for name in ("changed", "cancelled"):
-        await repeats.every(name, HOUR, "old")
+        await repeats.every(name, every_ms=HOUR, payload="old")
     await sync()
     await repeats.cancel("cancelled")
     changed, cron = await sync()
 
     server.command("FLUSHALL")
-    await repeats.every("changed", 2 * HOUR, "new")
+    await repeats.every("changed", every_ms=2 * HOUR, payload="new")
     newer, restored = await sync()
     assert restored == cron
     assert newer == replace(changed, payload=b"new", every_ms=7_200_000, next_ms=newer.next_ms)
@@ -131,8 +131,8 @@ async def _copies_are_limited_in_size(
     jobs: emq.Queue, server: ServerProcess, caplog: pytest.LogCaptureFixture
 ) -> None:
     copies = RepeatCopies(jobs.conn, jobs.name)
-    await jobs.repeats.every("large", HOUR, "x" * 101)
-    await jobs.repeats.every("small", 2 * HOUR, "x")
+    await jobs.repeats.every("large", every_ms=HOUR, payload="x" * 101)
+    await jobs.repeats.every("small", every_ms=2 * HOUR, payload="x")
     await copies.sync()
     await copies.sync()
 
@@ -156,7 +156,7 @@ async def test_a_restored_schedule_is_withdrawn_once_no_worker_declares_it(own_r
 
         await owner.sync()
         await Declarations(jobs, others).sync()
-        await jobs.repeats.every("undeclared", HOUR, "")
+        await jobs.repeats.every("undeclared", every_ms=HOUR, payload="")
         await conn.command("DEL", declared + "expired")
         await copies.sync()
         await conn.command("FLUSHALL")

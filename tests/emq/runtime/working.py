@@ -59,7 +59,7 @@ async def _work(url: str, queue: str, notes: Path, how: dict[str, Any]) -> None:
 
     seconds, blocks = how.pop("seconds", 0.0), how.pop("blocks", False)
     if "again_ms" in how:
-        how["backoff"] = fixed(how.pop("again_ms"))
+        how["backoff"] = fixed(ms=how.pop("again_ms"))
 
     async def batch(jobs: Any) -> None:
         given: list[HeldJob] = list(jobs)

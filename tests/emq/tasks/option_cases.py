@@ -18,7 +18,7 @@ import emq
 from tests.emq.django.in_process import DATABASE, django_handler, django_project, django_task, in_view
 from tests.support.waiting import running, until
 
-WORKER_OPTIONS = emq.WorkerOptions(max_attempts=1, backoff=emq.fixed(1), beat_ms=20)
+WORKER_OPTIONS = emq.WorkerOptions(max_attempts=1, backoff=emq.fixed(ms=1), beat_ms=20)
 
 
 class Case(contextlib.ExitStack):

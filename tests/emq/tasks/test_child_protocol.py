@@ -7,7 +7,11 @@ from emq.app.returns import RefusedResult
 from emq.worker.tasks.child_protocol import ChildTraceback, decode_reply, encode_raised, encode_returned
 from tests.emq.tasks.process_tasks import Custom
 
-OUTCOMES = [emq.Again(5, error="é\ud800", traceback="t"), emq.Later(7), emq.Dead("why", traceback="t")]
+OUTCOMES = [
+    emq.Again(delay_ms=5, error="é\ud800", traceback="t"),
+    emq.Later(delay_ms=7),
+    emq.Dead("why", traceback="t"),
+]
 
 
 def test_results_round_trip_unchanged():

@@ -149,7 +149,7 @@ async def test_tasks_form_flows_with_typed_results(default_queue: emq.Queue) -> 
 
 async def test_task_can_be_scheduled_to_repeat(default_queue: emq.Queue) -> None:
     await Repeats(default_queue.conn, default_queue.name, clock=lambda: 0).every(
-        "sum", 3_600_000, add.payload(1, 2)
+        "sum", every_ms=3_600_000, payload=add.payload(1, 2)
     )
     await default_queue.repeats.fire()
     (row,) = await default_queue.admin.browse()

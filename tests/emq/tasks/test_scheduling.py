@@ -57,7 +57,7 @@ async def expire_declarations(jobs: emq.Queue) -> None:
 
 
 async def test_declarations_last_while_any_worker_makes_them_and_spare_other_settings(jobs):
-    await jobs.repeats.every("task:mine", MINUTE * 60, "")
+    await jobs.repeats.every("task:mine", every_ms=MINUTE * 60, payload="")
     await jobs.lanes.limit(emq.group("TSK", "work"), 9)
     before = await settings(jobs)
     new = app_with(jobs, cron="0 9 29 2 *", tz="Europe/Berlin", limit=2, rate=(100, MINUTE))
@@ -258,7 +258,7 @@ async def test_a_stale_copy_does_not_rewind_a_schedule_that_a_newer_one_has_rest
     async with emq.connect(own_real_server.url) as conn:
         jobs, keys = conn.queue("reports"), emq.Keyspace("reports")
         stale, newer = (RepeatCopies(conn, jobs.name) for _ in range(2))
-        await jobs.repeats.every("report", DAY_MS, "")
+        await jobs.repeats.every("report", every_ms=DAY_MS, payload="")
         for due_ms, copies in ((1, stale), (2, newer)):
             await conn.command("ZADD", keys.repeat, due_ms, "report")
             await copies.sync()
@@ -307,7 +307,7 @@ async def test_a_copy_is_read_again_once_for_each_due_time(own_real_server):
 
     async with emq.connect(own_real_server.url) as conn:
         keys, copies = emq.Keyspace("reports"), RepeatCopies(conn, "reports")
-        await conn.queue("reports").repeats.every("report", DAY_MS, "")
+        await conn.queue("reports").repeats.every("report", every_ms=DAY_MS, payload="")
 
         assert await is_read_again() == [False, False]
         assert await is_read_again(-1) == [True, False]

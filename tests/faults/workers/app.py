@@ -93,7 +93,7 @@ async def _perform(job: emq.HeldJob, kind: Kind, seconds: float) -> None:
         case Kind.FLAKY if job.attempt < job.max_attempts:
             raise emq.Again
         case Kind.POSTPONED if job.token == 1:
-            raise emq.Later(round(seconds * 1_000))
+            raise emq.Later(delay_ms=round(seconds * 1_000))
         case Kind.ENDLESS | Kind.HANGING:
             await asyncio.Event().wait()
         case Kind.FAILING:

@@ -32,7 +32,7 @@ async def stage(conn: emq.Connector) -> None:
     await fail(default, *[charge] * 150, error="GatewayTimeout: no reply for order 1149")
     await fail(default, *[mail] * 15, error="SMTPRecipientsRefused: 451 try again later")
     await fail(default, *[mail] * 135, error="SMTPServerDisconnected: Connection unexpectedly closed")
-    await reports.repeats.every("task:nightly_report", 24 * HOUR_MS, call("nightly_report"))
+    await reports.repeats.every("task:nightly_report", every_ms=24 * HOUR_MS, payload=call("nightly_report"))
     await conn.command("ZINCRBY", Keyspace("reports").repeat, -49 * HOUR_MS // 2, "task:nightly_report")
     await add_last_run(reports, "task:nightly_report", ago_ms=49 * HOUR_MS // 2)
     await add_worker(reports, "batch-1", 4121, silent_ms=HOUR_MS // 6)

@@ -82,7 +82,7 @@ async def test_an_operator_follows_the_first_page_and_retries_one_task(
         jobs = conn.queue(queue)
         charges = await fail(jobs, *[call("charge")] * 3)
         await fail(jobs, *[call(mail)] * 2)
-        await jobs.repeats.every(mail, 600_000, call(mail))
+        await jobs.repeats.every(mail, every_ms=600_000, payload=call(mail))
         await add_runs(jobs, runs_of(mail, [40, 50], 2, "dead"))
         await add_worker(jobs, "web-1", running=[(emq.mint("JOB"), mail, 0)])
         await add_worker(jobs, "web-2", silent_ms=60_000)

@@ -110,8 +110,8 @@ async def states(conn: emq.Connector, ids: Ids) -> None:
     await queue.admin.add_log(dead.id, "printing")
     await queue.enqueue(*ids.job("pending"))
     await queue.enqueue(ids.job("binary")[0], BINARY)
-    await queue.enqueue_in(*ids.job("due"), MINUTE_MS)
-    await queue.enqueue_in(*ids.job("tomorrow"), DAY_MS)
+    await queue.enqueue_in(*ids.job("due"), delay_ms=MINUTE_MS)
+    await queue.enqueue_in(*ids.job("tomorrow"), delay_ms=DAY_MS)
 
 
 async def paused(conn: emq.Connector, ids: Ids) -> None:
@@ -128,7 +128,7 @@ async def lanes(conn: emq.Connector, ids: Ids) -> None:
     await queue.pause(PAUSED)
     await queue.weight(WEIGHTED, 2)
     await queue.enqueue_many([(WEIGHTED, *ids.job(f"weighted {n}")) for n in range(3)])
-    await queue.enqueue_in(WEIGHTED, *ids.job("due"), MINUTE_MS)
+    await queue.enqueue_in(WEIGHTED, *ids.job("due"), delay_ms=MINUTE_MS)
 
 
 async def results(conn: emq.Connector, ids: Ids) -> None:
@@ -166,7 +166,7 @@ async def flows(conn: emq.Connector, ids: Ids) -> None:
 
 async def repeats(conn: emq.Connector, ids: Ids) -> None:
     queue = conn.queue("repeats")
-    await queue.repeats.every("interval", 40 * MINUTE_MS, "interval")
+    await queue.repeats.every("interval", every_ms=40 * MINUTE_MS, payload="interval")
     await queue.repeats.cron("cron", "0 9 * * 1-5", "cron", tz="Europe/Berlin")
 
 
@@ -350,7 +350,7 @@ async def failure_origins(conn: emq.Connector, ids: Ids) -> None:
 async def skipped_repeats(conn: emq.Connector, ids: Ids) -> None:
     """A repeat that must not overlap has skipped an occurrence, because its first job is still running."""
     queue = conn.queue("skipped_repeats")
-    await queue.repeats.every("sync", 1, "sync", overlap=False)
+    await queue.repeats.every("sync", every_ms=1, payload="sync", overlap=False)
     for _ in ("enqueued", "skipped"):
         while not await queue.repeats.fire():
             await asyncio.sleep(0.01)

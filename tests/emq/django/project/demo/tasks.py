@@ -54,7 +54,7 @@ def give_up():
 
 @task
 def postpone():
-    raise emq.Later(60_000)
+    raise emq.Later(delay_ms=60_000)
 
 
 @task(takes_context=True)
