@@ -111,3 +111,19 @@ async def test_slow_last_attempts_are_not_claimed_and_released_again_for_each_ca
 
     assert calls == [*([id] for id in ids[:21]), ids[21:]]
     assert worker.stats.claimed == 41 + 19
+
+
+async def test_released_first_attempts_return_in_full_batches(mail):
+    """A release gives a job a new token, but uses none of its attempts."""
+    ids, calls = await enqueued(mail, 6), []
+
+    def claim_too_slowly(claims, leased_at):
+        del worker._dispatch
+        worker._dispatch(claims, leased_at)
+        make_late(worker)
+
+    worker = emq.Worker(mail, batch=failing_on(None, calls), options=emq.WorkerOptions(max_attempts=2))
+    worker._dispatch = claim_too_slowly
+    await worker.run(until_empty=True)
+
+    assert (calls, worker.stats.claimed) == ([ids], 12)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import decimal
-from contextvars import Context, ContextVar
+from contextvars import Context, ContextVar, copy_context
 
 import pytest
 
@@ -131,3 +131,12 @@ def test_jobs_share_an_asyncio_task_unless_they_set_a_variable(emq_server, has_v
     Context().run(asyncio.run, work())
 
     assert (seen, len(tasks) == 50) == ({"startup"}, sets_variable)
+
+
+def test_a_worker_leaves_no_decimal_context_for_its_callers_tasks_to_share(emq_server):
+    async def work():
+        async with emq.connect(emq_server) as conn:
+            await emq.Worker(conn.queue("default"), emq.tasks(decimal_tasks.in_loop)).run(until_empty=True)
+        return [value for value in copy_context().values() if isinstance(value, decimal.Context)]
+
+    assert Context().run(asyncio.run, work()) == []
