@@ -17,6 +17,7 @@ from codemojex.cli.arguments import Yes, require_utf8
 from codemojex.cli.common import Json
 from codemojex.cli.output import format_minute, show_result
 from codemojex.cli.transaction import read, transact
+from codemojex.config.env_file import WRONG_ENCODING
 from codemojex.config.errors import CommandError
 from codemojex.config.locales import LANGUAGES
 
@@ -88,6 +89,8 @@ def _resolve(text: str) -> str:
     if len(data) > _MAX_INPUT_BYTES:
         raise CommandError(f"The message must be at most {MAX_LENGTH:,} characters with its footer.")
     text = webencodings.decode(data, "utf-8", "replace")[0]
+    if "\0" in text:
+        raise CommandError(f"Standard input {WRONG_ENCODING}.")
     if _NOT_TEXT.search(text):
         raise CommandError("Standard input must be text without control characters; save the file as UTF-8.")
     message = re.sub(r"\r+\n|\r", "\n", text).strip()

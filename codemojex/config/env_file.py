@@ -13,7 +13,7 @@ import re
 import tempfile
 import unicodedata
 from collections import ChainMap
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -22,13 +22,20 @@ from dotenv.parser import Binding, parse_stream
 from dotenv.variables import parse_variables
 
 from codemojex.config.comments import is_comment
+from codemojex.config.emojis import without_emoji_joiners
 
 MAX_BYTES = 2**20
 _SIZE_LIMIT_TEXT = f"{MAX_BYTES // 2**20} MiB"
 
 _NEWLINE = re.compile(r"\r\n?|\n")
 _UNQUOTED_NUMBER_SIGN = re.compile(r"[^=]+=#")
+_UNQUOTED_VALUE = re.compile(r"""[^=]+=(?!\s*['"])(.*?)(?:\s#|$)""", re.MULTILINE)
 _SAVE_AS_UTF8 = "save the file as UTF-8"
+
+WRONG_ENCODING = (
+    "must be in UTF-8, or in UTF-16 with a byte order mark, but it has NUL characters, as UTF-32 and unmarked "
+    "UTF-16 do; save it as UTF-8"
+)
 
 
 class EnvFileError(Exception):
@@ -91,6 +98,21 @@ class EnvFile:
         """Return the file and line that set ``name``, for a message."""
         return f"{self.path}, line {self.entries[name].line}"
 
+    def require_separate_lines(self, names: Iterable[str]) -> None:
+        """Check that no unquoted value hides an assignment to one of ``names``, as in ``A=1 NAME=2``.
+
+        Raises:
+            EnvFileError: a line has a second assignment, which python-dotenv reads as part of the first value.
+        """
+        assignment = re.compile(rf"\s(?:{'|'.join(names)})\s*=", re.IGNORECASE)
+        for binding in self._bindings:
+            line, statement = _locate_statement(binding)
+            if binding.value and (value := _UNQUOTED_VALUE.match(statement)) and assignment.search(value[1]):
+                raise EnvFileError(
+                    f"{self.path}, line {line}: each setting must be on its own line; split the line, or put the "
+                    "value in quotes if it is all one value."
+                )
+
     def update(self, values: Mapping[str, str]) -> None:
         """Write ``values`` and keep all other lines. The file is replaced atomically, as UTF-8 with mode 0600.
 
@@ -117,10 +139,11 @@ class EnvFile:
 
     def _assignments(self) -> Iterator[Entry]:
         variables = ChainMap[str, str]({}, os.environ)
+        assigned_names: set[str] = set()
         size = 0
         for binding in self._bindings:
             line, statement = _locate_statement(binding)
-            if problem := _problem(binding):
+            if problem := _problem(binding, assigned_names):
                 raise EnvFileError(f"{self.path}, line {line}: {problem}.")
             # A name without an equals sign, as in a shell's `export NAME`, must not erase an earlier assignment.
             if binding.key is None or binding.value is None:
@@ -134,6 +157,7 @@ class EnvFile:
                     )
                 value += part
             variables[binding.key] = value
+            assigned_names.add(binding.key.upper())
             if _UNQUOTED_NUMBER_SIGN.match(statement) and is_comment(binding.key.upper(), value):
                 yield Entry(binding.key, line, is_comment=True)
             else:
@@ -147,8 +171,10 @@ def _locate_statement(binding: Binding) -> tuple[int, str]:
     return binding.original.line + text.count("\n") - statement.count("\n"), statement
 
 
-def _problem(binding: Binding) -> str | None:
+def _problem(binding: Binding, assigned_names: set[str]) -> str | None:
     """Return why a statement is invalid, with the remedy, or None if it is valid."""
+    if "\0" in binding.original.string:
+        return f"the file {WRONG_ENCODING}"
     if binding.error:
         return f"the line must be NAME=value, with matching quotes, or a # comment; correct it, and {_SAVE_AS_UTF8}"
     if binding.key and not (binding.key.isascii() and binding.key.isidentifier()):
@@ -156,7 +182,9 @@ def _problem(binding: Binding) -> str | None:
             "the line must be NAME=value, with only A-Z, a-z, 0-9 and _ in the name. If it looks right, it has "
             f"invisible characters or another encoding; retype it, and {_SAVE_AS_UTF8}"
         )
-    value = (binding.value or "").strip()
+    if binding.key and binding.value is None and binding.key.upper() not in assigned_names:
+        return "the line must be NAME=value, but it has no equals sign; add one, or delete the line"
+    value = without_emoji_joiners(binding.value or "").strip()
     if "\n" in value:
         return "the value must be on one line; close its quote, and use single quotes around backslashes"
     categories = set(map(unicodedata.category, value.replace("\t", "")))

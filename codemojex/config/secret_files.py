@@ -10,7 +10,8 @@ from pathlib import Path
 import webencodings
 
 from codemojex.config.comments import is_comment
-from codemojex.config.env_file import EnvFileError
+from codemojex.config.emojis import without_emoji_joiners
+from codemojex.config.env_file import WRONG_ENCODING, EnvFileError
 
 SECRET_NAMES = (
     "TELEGRAM_TOKEN",
@@ -56,7 +57,12 @@ def read_secret(name: str, location: str) -> tuple[Path, str]:
 def _problem(name: str, data: bytes, value: str) -> str | None:
     if len(data) > _MAX_BYTES:
         return f"must be at most {_MAX_BYTES // 1024} KiB"
-    if "\N{REPLACEMENT CHARACTER}" in value or not "".join(value.split()).isprintable():
+    if "\0" in value:
+        return WRONG_ENCODING
+    if (
+        "\N{REPLACEMENT CHARACTER}" in value
+        or not "".join(without_emoji_joiners(value).split()).isprintable()
+    ):
         return "must be text without invisible characters; retype the value, and save the file as UTF-8"
     if not value.strip("\"' "):
         return "is empty"

@@ -251,6 +251,8 @@ class Settings(BaseSettings):
             file = (
                 current_file() if _env_file is ... else EnvFile.read(Path(_env_file)) if _env_file else None
             )
+            if file:
+                file.require_separate_lines(VARIABLE_NAMES)
             sources = find_sources([name for name in SETTING_NAMES if name.lower() not in overrides], file)
             proxy_variables = standard_variables(file)
         except EnvFileError as error:

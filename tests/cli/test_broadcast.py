@@ -65,7 +65,7 @@ async def test_dash_reads_the_text_however_it_was_saved(cli, store, encoding):
         ("- --yes", b"\xef\xbb\xbf\r\n", "empty"),
         ("- --yes", "Привет".encode("cp1251"), "UTF-8"),
         ("- --yes", "Привет".encode("utf-16-le"), "UTF-8"),
-        ("- --yes", "Hi".encode("utf-32"), "UTF-8"),
+        ("- --yes", "Hi".encode("utf-32"), "must be in UTF-8"),
         ("- --yes", b"x" * 100_000, "at most"),
         ("- --ru - --yes", b"Hi", "only one"),
         ("notice.txt", b"", "- < notice.txt"),

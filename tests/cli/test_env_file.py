@@ -39,7 +39,7 @@ def test_utf8_and_marked_utf16_give_the_same_settings(read, encoding, bom, newli
 @pytest.mark.parametrize("start", ["", "# A comment\n", "\n"])
 @pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be", "utf-32-le", "utf-32-be", "utf-32"])
 def test_other_encodings_are_refused(read, encoding, start):
-    with pytest.raises(BadSettings, match=r"\.env, line [12]: .*UTF-8"):
+    with pytest.raises(BadSettings, match=r"\.env, line [12]: the file must be in UTF-8.*NUL"):
         read((start + CLEAN).encode(encoding))
 
 
@@ -53,6 +53,10 @@ def test_other_encodings_are_refused(read, encoding, start):
         CLEAN.replace("=0.0.0.0", "="),
         CLEAN.replace("LOG_", "export LOG_"),
         f"{CLEAN}export DATABASE_URL\n",
+        f"{CLEAN}other=\nexport OTHER\n",
+        f"{CLEAN}A='1 BACKUPS_KEPT=3'\nB= \"1 BACKUPS_KEPT=3\"\n",
+        f"{CLEAN}A=1 # BACKUPS_KEPT=3\nB= # or BACKUPS_KEPT=3\n# C=1 BACKUPS_KEPT=3\n",
+        f"{CLEAN}A=-x MY_BACKUPS_KEPT=3 b=2\nB=/?BACKUPS_KEPT=3\n",
         CLEAN.replace(URL, f'"{URL}" # pooled'),
         CLEAN.replace(URL, f'"{URL}\\n"'),
         f"#\u200b A comment\nOTHER_PROGRAM=é\nPORT=3000\n{CLEAN}",
@@ -87,6 +91,18 @@ def test_common_spellings_give_the_same_settings(read, content):
         f"D\u0410TABASE_URL={URL}",
         'BACKUP_DIR="/hush\\backups"',
         'OTHER_PROGRAM="hush\nhush"',
+        "GAMES_KEPT_DAYS365",
+        "BACKUPS_KEPT",
+        "export BACKUPS_KEPT # hush",
+        "export FOO=hush BACKUPS_KEPT=3",
+        "FOO=hush; BACKUPS_KEPT=3\nFOO=2",
+        "FOO= BACKUPS_KEPT=3",
+        "foo=hush\tbackups_kept = 3",
+        "BACKUP_DIR=/hush#1 TELEGRAM_TOKEN_FILE=/hush",
+        "OTHER=hush\u200dhush",
+        "OTHER=hush👨\u200d",
+        "OTHER=hush\u200d👨",
+        "OTHER=hush\U000e0067\U000e007f",
         "=== hush",
         "123:hush",
         f"{URL}?a=b",
@@ -135,7 +151,7 @@ def test_an_invalid_line_is_refused_even_if_it_is_overridden(read):
     ],
 )
 def test_values_are_parsed_the_same_way_as_in_python_dotenv(read, value):
-    settings = read(f"A=a\nCONSOLE_TOKEN=first\nLOG_LEVEL\nCONSOLE_TOKEN={value.format('x' * 16)}\n")
+    settings = read(f"A=a\nB=b\nCONSOLE_TOKEN=first\nB\nCONSOLE_TOKEN={value.format('x' * 16)}\n")
     assert settings.console_token.get_secret_value() == dotenv_values(".env")["CONSOLE_TOKEN"]
 
 
@@ -152,9 +168,39 @@ def test_virtual_environment_named_dot_env_is_ignored(tmp_path, monkeypatch):
     assert read_settings() == read_settings(_env_file=None)
 
 
-def test_a_secret_pasted_on_its_own_line_is_not_listed_as_a_name(read):
-    read("hush\nTELEGRAM_TOKN=x\n")
+def test_a_secret_pasted_on_its_own_line_is_refused_without_being_shown(read):
+    with pytest.raises(BadSettings, match="line 1: ") as error:
+        read("hush\nTELEGRAM_TOKN=x\n")
+    assert "hush" not in str(error.value)
+
+
+def test_an_unknown_name_without_a_value_is_not_listed(read):
+    read("hush=\nTELEGRAM_TOKN=x\n")
     assert [each.name for each in unknown_names()] == ["TELEGRAM_TOKN"]
+
+
+def test_a_bare_name_is_refused_even_if_the_environment_sets_it(read):
+    with pytest.raises(BadSettings, match="line 1: "):
+        read("BACKUPS_KEPT\n", BACKUPS_KEPT="3")
+
+
+@pytest.mark.parametrize(
+    "emoji",
+    [
+        "👨\u200d👩\u200d👧",
+        "👩🏽\u200d💻",
+        "🏳\ufe0f\u200d🌈",
+        "🏃\u200d♀\ufe0f",
+        "1\ufe0f\u20e3",
+        "🏴\U000e0067\U000e0062\U000e0073\U000e0063\U000e0074\U000e007f",
+    ],
+)
+def test_an_emoji_sequence_is_accepted_in_a_value_and_in_a_secret_file(read, tmp_path, emoji):
+    url = f"sqlite:///{tmp_path}/{emoji}.db"
+    (tmp_path / "secret").write_bytes(url.encode())
+
+    assert read(f"OTHER={emoji}\nDATABASE_URL={url}").database_url == url
+    assert read("DATABASE_URL_FILE=secret").database_url == url
 
 
 def test_quotes_and_carriage_returns_passed_on_by_docker_are_removed(read):
