@@ -57,23 +57,30 @@ def db_upgrade(
 @db.command("downgrade")
 def db_downgrade(
     to: Annotated[
-        str | None,
-        typer.Option("--to", metavar="VERSION", help="Required. The version to return to: 0.3.0 or later."),
-    ] = None,
+        str,
+        typer.Option(
+            "--to",
+            metavar="VERSION",
+            help="Name the version to return to: 0.3.0 or later. For an older version, restore a backup that it "
+            "made. To undo an upgrade by `deploy`, run `deploy --rollback` instead.",
+        ),
+    ],
     as_json: Json = False,
     yes: Annotated[bool, typer.Option("--yes", "-y", help="Confirm without a prompt.")] = False,
 ) -> None:
     """Roll back the schema to an earlier version, keeping every game. Stop all processes first.
 
     The command lists what it will delete and asks for confirmation; without a terminal, add --yes. It then saves a
-    backup in BACKUP_DIR, or else beside a SQLite database or in the data folder. A systemd service needs only
-    `deploy --rollback`.
+    backup in BACKUP_DIR, or else beside a SQLite database or in the data folder.
+
+    If `deploy` installed the bot as a systemd service, you do not need this command to undo the last upgrade. Run
+    `deploy --rollback`, which returns to the previous build and downgrades the database if necessary.
     """
     from codemojex.cli import downgrade
     from codemojex.cli.safety_backups import back_up_before, describe_undo
     from codemojex.store import backups, revision
 
-    if to is None or to not in revision.RELEASE_REVISIONS:
+    if to not in revision.RELEASE_REVISIONS:
         raise typer.BadParameter(downgrade.describe_bad_version(to), param_hint="--to")
     settings, target_revision = load_admin_settings(), revision.RELEASE_REVISIONS[to]
     backups.require_unused(settings.store_url)

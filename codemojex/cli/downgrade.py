@@ -43,12 +43,11 @@ def losses(current_revision: str, target_revision: str) -> list[str]:
     return [loss for each in LOSSES if target_revision < each <= current_revision for loss in LOSSES[each]]
 
 
-def describe_bad_version(to: str | None) -> str:
-    """Return the error for a --to that is missing or names no version that the command can return to."""
+def describe_bad_version(to: str) -> str:
+    """Return the error for a --to that names no version that the command can return to."""
     versions = ", ".join(reversed(RELEASE_REVISIONS))
-    given = "but it is missing" if to is None else f"not {to!r}"
     return (
-        f"must be one of {versions}, {given}. To undo the last upgrade of a service, run "
+        f"must be one of {versions}, not {to!r}. To undo an upgrade by `deploy`, run "
         "`codemojex deploy --rollback`. To return to an older version, restore a backup that it made."
     )
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import io
 import os
+import re
 import sys
 from functools import cache
 from importlib.metadata import version
@@ -12,7 +13,7 @@ from pathlib import Path
 from typing import Annotated, Any, NoReturn
 
 import typer
-from typer.core import TyperCommand, TyperGroup
+from typer.core import TyperCommand, TyperGroup, TyperOption
 from typer.exceptions import TyperException
 from typer.main import get_command
 
@@ -69,17 +70,22 @@ def run(app: typer.Typer) -> None:
 @cache
 def _cached_command(app: typer.Typer) -> Any:
     command = get_command(app)
-    _hide_flag_types(typer.Context(command, **command.context_settings))
+    _tidy_help(typer.Context(command, **command.context_settings))
     return command
 
 
-def _hide_flag_types(context: typer.Context) -> None:
-    """Remove the "<bool>" that Typer's help shows beside each flag, as if it took a value."""
+def _tidy_help(context: typer.Context) -> None:
+    """Correct two flaws in Typer's help, for a command and its subcommands.
+
+    Typer keeps a docstring's line breaks after the first paragraph, whatever the terminal's width. It also shows
+    "<bool>" beside each flag, as if it took a value.
+    """
+    context.command.help = re.sub(r"(?<=\S)\n(?=\S)", " ", context.command.help or "")
     for parameter in context.command.get_params(context):
         if getattr(parameter, "is_flag", False):
             parameter.metavar = ""
     for subcommand in getattr(context.command, "commands", {}).values():
-        _hide_flag_types(typer.Context(subcommand, context, **subcommand.context_settings))
+        _tidy_help(typer.Context(subcommand, context, **subcommand.context_settings))
 
 
 def _report_usage_error(error: TyperException) -> NoReturn:
@@ -90,6 +96,10 @@ def _report_usage_error(error: TyperException) -> NoReturn:
         raise SystemExit(code)
     if getattr(error, "option_name", None) == "--env-file":
         _fail("--env-file goes before the command: codemojex --env-file FILE COMMAND", code)
+    option = getattr(error, "param", None)
+    # Typer's error for a missing option has no message of its own, unlike the one for an invalid value.
+    if isinstance(option, TyperOption) and option.required and not getattr(error, "message", ""):
+        message = f"{option.opts[0]} is required. {option.help}"
     path = "codemojex" if context is None else context.command_path
     _fail(f"{' '.join(message.split()).rstrip('.')}. See `{path} --help`.".replace("?.", "?"), code)
 

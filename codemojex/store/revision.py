@@ -304,10 +304,18 @@ def _existing_database(url: str) -> URL:
 
 def _check_downgrade(connection: Connection, target: URL, to: str) -> str:
     current_revision = read_revision(connection)
-    if current_revision is None or not to <= current_revision <= head():
+    database = f"The database at {display_url(target)}"
+    if current_revision is None:
+        raise SchemaError(f"{database} has no tables to downgrade. Check DATABASE_URL.")
+    if current_revision < to:
         raise SchemaError(
-            f"The database at {display_url(target)} must be at a revision from {to} to {head()} to downgrade, "
-            f"found {current_revision or 'no tables'}."
+            f"{database} is at revision {current_revision}, which is older than the requested revision {to}, "
+            "so there is nothing to downgrade."
+        )
+    if current_revision > head():
+        raise SchemaError(
+            f"{database} must be at revision {head()} or earlier, found {current_revision}. "
+            "Downgrade it with the version that upgraded it."
         )
     return current_revision
 

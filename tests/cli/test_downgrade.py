@@ -6,6 +6,7 @@ import json
 import os
 import subprocess
 import sys
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -120,6 +121,24 @@ def test_a_missing_or_unsupported_version_is_refused_with_the_other_ways_back(sq
 
     assert (done.returncode, revision.revision_at(sqlite_url)) == (2, revision.head())
     assert [word for word in ("--to", "0.3.0", "--rollback", "backup") if word not in done.stderr] == []
+    assert done.stderr.startswith("codemojex: --to is required") == (not words)
+
+
+def test_a_database_that_is_older_than_the_version_is_reported_as_older(sqlite_url, tmp_path):
+    revision.downgrade(sqlite_url, to="0040")
+
+    done = run_codemojex("db", "downgrade", "--to", "0.11.0", home=tmp_path, DATABASE_URL=sqlite_url)
+
+    assert (done.returncode, revision.revision_at(sqlite_url)) == (1, "0040")
+    assert "0040, which is older" in done.stderr
+
+
+@pytest.mark.parametrize("command", ["db downgrade", "db copy", "deploy"])
+def test_help_does_not_keep_the_line_breaks_of_a_docstring(tmp_path, command):
+    done = run_codemojex(*command.split(), "--help", home=tmp_path, COLUMNS="1000")
+
+    description = done.stdout.partition("╭")[0].splitlines()
+    assert not any(line.strip() and next_line.strip() for line, next_line in pairwise(description))
 
 
 def test_without_a_terminal_a_downgrade_needs_the_yes_flag(sqlite_url, tmp_path):
