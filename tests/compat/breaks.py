@@ -35,7 +35,7 @@ BREAKS: list[Break] = [
     Break(GAME, "If it is in UTF-32 or unmarked UTF-16, save it as UTF-8"),
     Break(GAME, "Each setting must be written as `NAME=value`"),
     Break(GAME, "A value must be on one line, without invisible characters"),
-    Break(GAME, "The same encodings apply to a secret's file"),
+    Break(GAME, "the text that `broadcast -` reads must also be in UTF-8"),
     Break(GAME, "If a script runs `db downgrade`, add `--to VERSION` and `--yes`"),
     Break(GAME, "`db downgrade` no longer returns to 0.1.0 or 0.2.0"),
     Break(GAME, "`lib/codemojex` under your `PREFIX` is a folder"),
