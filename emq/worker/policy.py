@@ -8,6 +8,7 @@ from itertools import repeat
 from typing import TypeAlias
 
 from ..app.job import HeldJob
+from ..backoff import check_backoff
 from ..results import Claim, Unrunnable
 from .options import JobPolicy, WorkerOptions
 from .workload import Workload
@@ -46,7 +47,7 @@ class Policies:
     def delay_of(self, job: HeldJob) -> int:
         """Return the milliseconds until the next attempt of a job that failed."""
         backoff = self._policy_for(job.payload).backoff
-        options = self._options if backoff is None else replace(self._options, backoff=backoff)
+        options = self._options if backoff is None else replace(self._options, backoff=check_backoff(backoff))
         return options.delay_of(job.attempt)
 
     def _admit(self, claim: Claim) -> Admitted:

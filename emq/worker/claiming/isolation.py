@@ -88,7 +88,7 @@ def postponement() -> Postponed:
     shortest_s, longest_s = SUSPECT_DELAY_S
     delay_s = min(max(shortest_s, (time.monotonic() - _process.began_at) / 4), longest_s)
     # A random delay spreads the suspects out, so that one is due soon after each trial ends.
-    return Postponed(int(delay_s * random.uniform(500, 1_500)))
+    return Postponed(delay_ms=int(delay_s * random.uniform(500, 1_500)))
 
 
 @contextlib.contextmanager
@@ -152,7 +152,7 @@ class Isolator:
                     extra={"event_key": "emq.worker.isolation_postponed"},
                 )
                 self._max_wait_ms *= 2
-                return Postponed(wait_ms)
+                return Postponed(delay_ms=wait_ms)
             await asyncio.sleep(POLL_INTERVAL_S)
         self._max_wait_ms = self._lease_ms
         try:
@@ -162,7 +162,7 @@ class Isolator:
             log.warning(
                 "cannot isolate %s: %s", claim.id, error, extra={"event_key": "emq.worker.isolation_failed"}
             )
-            return Postponed(self._lease_ms // 10)
+            return Postponed(delay_ms=self._lease_ms // 10)
         return None
 
 
