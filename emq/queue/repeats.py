@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import logging
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
-from functools import lru_cache
 from typing import TypeAlias
 from zoneinfo import ZoneInfo
 
@@ -23,7 +22,7 @@ from ..scripts import script
 from ..support.digits import read_number
 from ..support.escaping import sanitize_record
 from .admin import parse_scores
-from .validation import encode_payload, require_positive
+from .validation import encode_payload, require_bool, require_positive
 
 PAGE_SIZE = 1_000
 """The number of repeats that are read in one round trip."""
@@ -158,7 +157,7 @@ class Repeats:
 
         When clocks go forward for daylight saving time, an occurrence in the skipped period fires immediately after the
         change. When clocks go back and an hour occurs twice, an expression that names that hour fires only once.
-        Both rules need five fields, with a minute and an hour that do not begin with ``*``.
+        Both rules need a minute and an hour that do not begin with ``*``.
 
         Args:
             name, payload, group, overlap: as for :meth:`every`.
@@ -169,7 +168,8 @@ class Repeats:
             Whether the repeat is new or its schedule changed.
 
         Raises:
-            MalformedArgument: the expression or the time zone is invalid, or the expression never matches.
+            MalformedArgument: the expression or the time zone is invalid, the expression never matches, or it has a
+                step that is longer than its field, such as ``*/90`` for minutes.
             MalformedPayload, MalformedId: the payload or the group is invalid.
             EmqError: ``cronsim`` is not installed.
 
@@ -178,7 +178,7 @@ class Repeats:
         require_length(expression, REPEAT_CHARS, "a cron expression")
         schedule = " ".join([*expression.split(), tz])
         first_due_ms = _next_cron_time(schedule, await self._now())
-        _warn_of_long_step(expression)
+        _refuse_long_step(expression)
         return await self._register(name, "cron", schedule, first_due_ms, payload, group, overlap)
 
     async def cancel(self, name: str) -> bool:
@@ -301,7 +301,16 @@ class Repeats:
     ) -> bool:
         require_length(str(name), REPEAT_CHARS, "the name of a repeat")
         lane = "" if group is None else gate_group(group)
-        args = (name, field, schedule, first_due_ms, encode_payload(payload), lane, int(bool(overlap)), "")
+        args = (
+            name,
+            field,
+            schedule,
+            first_due_ms,
+            encode_payload(payload),
+            lane,
+            int(require_bool(overlap, "overlap")),
+            "",
+        )
         return bool(await self._conn.run(script("repeat_register"), (self._keys.cron, self._keys.base), args))
 
     async def _due_repeats(self) -> tuple[int, list[_Entry]]:
@@ -347,21 +356,20 @@ def require_cron(expression: object, tz: str) -> None:
         raise MalformedArgument(f"cron must be an expression such as '0 3 * * *', not {expression!r:.60}")
     require_length(expression, REPEAT_CHARS, "a cron expression")
     _next_cron_time(f"{expression} {tz}", unix_ms())
-    _warn_of_long_step(expression)
+    _refuse_long_step(expression)
 
 
-@lru_cache(maxsize=1_000)
-def _warn_of_long_step(expression: str) -> None:
-    """Warn once if a valid cron expression has a step that exceeds its field, as ``*/90`` does for minutes."""
+def _refuse_long_step(expression: str) -> None:
+    """Refuse a valid cron expression with a step that exceeds its field, as ``*/90`` does for minutes.
+
+    Only registration checks this, so that a schedule which is already stored keeps firing.
+    """
     for text, (name, size) in zip(reversed(expression.split()), reversed(_CRON_FIELDS.items()), strict=False):
         if any(int(step) > size for step in re.findall("/([0-9]+)", text)):
-            log.warning(
-                "in the cron expression %r, the %s field's step is above %d, so it matches only its first value. "
-                "For an interval, use every= or repeats.every",
-                expression,
-                name,
-                size,
-                extra={"event_key": "emq.repeats.step_too_long"},
+            raise MalformedArgument(
+                f"the {name} step of the cron expression {expression!r:.60} must be at most {size}, because a longer "
+                "one matches only its first value: list the times instead, or give an interval to "
+                "@app.task(every=...) or repeats.every"
             )
 
 
@@ -375,6 +383,14 @@ def _interval_ms(interval: int | timedelta) -> int:
 
 def _time_reply_ms(time: Sequence[bytes]) -> int:
     return int(time[0]) * 1_000 + int(time[1]) // 1_000
+
+
+def _first_occurrence(wall_time: datetime, zone: ZoneInfo) -> datetime:
+    """Return when the clocks of ``zone`` first show ``wall_time``. If they skip it, return the time of that change."""
+    time = wall_time.replace(tzinfo=zone, fold=0)
+    while time.astimezone(UTC).astimezone(zone) != time:
+        time = time.replace(second=0) + timedelta(minutes=1)
+    return time
 
 
 def _next_cron_time(cron: str, now_ms: int) -> int:
@@ -393,8 +409,16 @@ def _next_cron_time(cron: str, now_ms: int) -> int:
             f"{tz!r:.60} is not a known time zone: use a name such as Europe/Berlin"
         ) from error
     try:
-        # During the hour that repeats when clocks go back, cronsim also yields times that are already past.
-        times_ms = (int(time.timestamp() * 1_000) for time in CronSim(" ".join(fields), now))
+        expression = " ".join(fields)
+        times: Iterator[datetime]
+        # cronsim runs a fixed time once on the day of a clock change, but only if the expression has no seconds.
+        if len(parts := expression.split()) == 6 and not any(part.startswith("*") for part in parts[1:3]):
+            wall_times = CronSim(expression, now.replace(tzinfo=None))
+            times = (_first_occurrence(time, ZoneInfo(tz)) for time in wall_times)
+        else:
+            times = CronSim(expression, now)
+        # During the hour that repeats when clocks go back, some of these times are already past.
+        times_ms = (int(time.timestamp() * 1_000) for time in times)
         return next(ms for ms in times_ms if ms > now_ms)
     # cronsim passes each field to int(), which raises ValueError for a number of more than 4,300 digits.
     except (CronSimError, ValueError) as error:

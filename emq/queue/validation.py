@@ -32,6 +32,13 @@ def require_non_negative(number: int, name: str) -> int:
     return number
 
 
+def require_bool(value: bool, name: str) -> bool:
+    """Return ``value``, which must be a boolean. Text such as ``"False"`` would otherwise count as true."""
+    if type(value) is not bool:
+        raise MalformedArgument(f"{name} must be True or False, not {short_repr(value)}")
+    return value
+
+
 def positive_ms(duration: Milliseconds, name: str) -> int:
     """Return ``duration`` in milliseconds. It must be above 0."""
     return require_positive(as_ms(duration, name), name)

@@ -179,7 +179,6 @@ ADVICE = {
     ),
     "emq.repeats.not_copied": "Turn on the server's persistence, or register the repeats again after a loss.",
     "emq.repeats.piling_up": "Set `overlap=False`, or add workers if the queue has a backlog.",
-    "emq.repeats.step_too_long": "Replace `cron` with `every`.",
     "emq.repeats.restored": (
         "Check the server's persistence. Enqueue lost jobs again, and reapply pauses and lane settings."
     ),

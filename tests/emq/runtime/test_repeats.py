@@ -18,7 +18,6 @@ import emq
 from emq.keys import Keyspace
 from emq.queue.repeats import Repeat, Repeats
 from tests.emq.runtime.working import WorkerProcess
-from tests.support.requirements import require_cron_seconds
 from tests.support.waiting import running, until
 
 # Each zone changes its clocks twice a year, on a Sunday, and goes forward at 2:00.
@@ -151,10 +150,7 @@ async def test_times_skipped_or_repeated_by_daylight_saving_fire_once() -> None:
     assert times("*/30 * * * * Europe/Berlin", 2027, 10, 31, 0, 30) == ["31 01:00", "31 01:30", "31 02:00"]
 
 
-async def test_with_seconds_or_a_wildcard_minute_daylight_saving_skips_and_repeats_times() -> None:
-    require_cron_seconds()
-    assert times("0 30 2 * * * Europe/Berlin", 2027, 3, 27, 1, 30)[0] == "29 00:30"
-    assert times("0 30 2 * * * Europe/Berlin", 2027, 10, 30, 0, 30) == ["31 00:30", "31 01:30", "01 01:30"]
+async def test_with_a_wildcard_minute_daylight_saving_skips_and_repeats_times() -> None:
     assert times("*/30 2 * * * Europe/Berlin", 2027, 3, 27, 1, 30)[0] == "29 00:00"
     assert times("*/30 2 * * * Europe/Berlin", 2027, 10, 30, 0, 30) == ["31 00:00", "31 00:30", "31 01:00"]
 
