@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import logging
 import threading
 from collections.abc import Iterable
 from typing import Any
@@ -17,8 +16,6 @@ from ..outbox.waker import PAUSE_S, wake
 from ..sync import Producer
 from .engines import display, is_async, is_same_database
 
-log: logging.Logger = logging.getLogger("emq.outbox")
-
 # Under this key, a connection's `info` dictionary holds the queues whose relays must be woken after the commit. These
 # are the queues for which the open transaction has written rows, grouped by producer.
 _WAKES = "emq_wakes"
@@ -27,7 +24,6 @@ _COMMITTED_WAKES = "emq_committed_wakes"
 
 _listening = threading.Lock()
 _guarded: WeakSet[sa.Connection] = WeakSet()
-_warned_tables: WeakSet[object] = WeakSet()
 
 
 def connection_of(transaction: Any, insert: sa.Insert, own: sa.Engine) -> sa.Connection:
@@ -54,17 +50,13 @@ def connection_of(transaction: Any, insert: sa.Insert, own: sa.Engine) -> sa.Con
     usable = [
         bind for bind in dict.fromkeys([*default, *binds.values()]) if is_same_database(bind.engine, own)
     ]
-    if len(usable) > 1 and insert.table not in _warned_tables:
-        _warned_tables.add(insert.table)
-        log.warning(
-            "this session has several binds for %s, which commit separately, so a job may commit without its data. "
-            'Choose one: transaction=session.connection(bind_arguments={"mapper": YourModel})',
-            display(own),
-            extra={"event_key": "emq.outbox.several_binds"},
+    if len(usable) > 1:
+        raise MalformedArgument(
+            f"this session has several binds for {display(own)}, which commit separately, so a job could commit "
+            'without its data; choose one with transaction=session.connection(bind_arguments={"mapper": YourModel}), '
+            "and await that call if the session is async"
         )
-    # If the session has no default bind, prefer the outbox's own engine to the other binds for its database.
-    choices = [own] if own in usable and not default else [*usable, *default, own]
-    return session.connection(bind_arguments={"bind": choices[0]})
+    return session.connection(bind_arguments={"bind": [*usable, *default, own][0]})
 
 
 def guard_savepoint(connection: sa.Connection) -> None:

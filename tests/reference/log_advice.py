@@ -171,7 +171,6 @@ ADVICE = {
     ),
     "emq.outbox.no_receipts": "Add `~emq:receipts:*` to the account's ACL.",
     "emq.outbox.refused": "Correct the cause in the message, or delete the job's row in `emq_outbox`.",
-    "emq.outbox.several_binds": "Pass the connection that writes the job's data, as the message shows.",
     "emq.outbox.unsupported": "Use PostgreSQL or SQLite, or enqueue after the commit without an outbox.",
     "emq.repair.lanes_skipped": "Run `emq recount QUEUE` when fewer jobs are running.",
     "emq.repeats.fire_failed": (

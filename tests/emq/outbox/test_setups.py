@@ -95,7 +95,7 @@ def test_under_autocommit_a_savepoint_still_commits_when_it_is_released(shop):
 
 
 @pytest.mark.parametrize("key", ["table", "model", "base"])
-def test_a_session_with_binds_writes_the_job_in_the_transaction_of_its_models(shop, caplog, key):
+def test_a_session_with_binds_writes_the_job_in_the_transaction_of_its_models(shop, key):
     class Base(orm.DeclarativeBase): ...
 
     class Order(Base):
@@ -108,16 +108,31 @@ def test_a_session_with_binds_writes_the_job_in_the_transaction_of_its_models(sh
         shop.note.using(transaction=session).enqueue("order")
 
         assert len(session.connection({"mapper": Order}).execute(shop.table.select()).all()) == 1
-    assert (shop.rows(), records(caplog, "emq.outbox.several_binds")) == ([], [])
+    assert shop.rows() == []
 
 
-def test_a_session_with_two_transactions_in_the_database_gets_one_warning(shop, caplog):
-    binds = {shop.orders: shop.engine.execution_options(logging_token="orders")}
-    with orm.Session(shop.engine, binds=binds) as session, session.begin():
-        for label in ("first", "second"):
-            shop.note.using(transaction=session).enqueue(label)
+@pytest.mark.parametrize("has_default", [True, False])
+def test_a_session_with_two_transactions_in_the_database_must_choose_one(shop, has_default):
+    class Base(orm.DeclarativeBase): ...
 
-    assert (len(shop.rows()), len(records(caplog, "emq.outbox.several_binds"))) == (2, 1)
+    class Order(Base):
+        __table__ = shop.orders
+
+    binds = {Order: shop.engine.execution_options(logging_token="orders"), int: shop.engine}
+    with orm.Session(shop.engine if has_default else None, binds=binds) as session, session.begin():
+        for _ in range(2):
+            with pytest.raises(emq.MalformedArgument, match="bind_arguments"):
+                shop.note.using(transaction=session).enqueue("refused")
+        shop.note.using(transaction=session.connection(bind_arguments={"mapper": Order})).enqueue("chosen")
+
+    assert len(shop.rows()) == 1
+
+
+def test_a_session_that_names_one_engine_several_times_need_not_choose(shop):
+    with orm.Session(shop.engine, binds={shop.orders: shop.engine}) as session, session.begin():
+        shop.note.using(transaction=session).enqueue("order")
+
+    assert len(shop.rows()) == 1
 
 
 @pytest.mark.parametrize("is_own", [True, False], ids=["the outbox's engine", "another"])
