@@ -1,9 +1,8 @@
-"""Checks a task whose name is already taken. Jobs carry only the name, so they all run the last task that has it."""
+"""Refuses a task whose name is already taken. Jobs carry only the name, so they would all run the later task."""
 
 from __future__ import annotations
 
 import contextlib
-import logging
 import os
 import sys
 from collections.abc import Callable
@@ -12,8 +11,6 @@ from typing import NamedTuple
 
 from ..errors import MalformedArgument
 from .options import TaskOptions
-
-log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class _Module(NamedTuple):
@@ -37,6 +34,7 @@ class _Definition(NamedTuple):
         home: the module that has the function's source.
         module: the module that was being imported. A factory or a decorator may live in another module.
         execution: an object that is new each time that module is imported or reloaded.
+        statement: the top-level code that was running, which is new for each input of a shell or a notebook.
     """
 
     function: Callable[..., object]
@@ -45,11 +43,18 @@ class _Definition(NamedTuple):
     home: _Module
     module: _Module
     execution: object
+    statement: object
 
     @property
     def origin(self) -> str:
         """The function's full name."""
         return f"{self.home.name}.{self.qualname}"
+
+    def reruns(self, old: _Definition) -> bool:
+        """Return whether the source of ``old`` is running again: its module, or a notebook's cell."""
+        old_code, code = (getattr(each.function, "__code__", None) for each in (old, self))
+        is_retyped = old.statement is not self.statement and old_code is not code
+        return old.module.is_same(self.module) and (old.execution is not self.execution or is_retyped)
 
 
 class TaskNames:
@@ -57,17 +62,16 @@ class TaskNames:
 
     def __init__(self) -> None:
         self._definitions: dict[str, _Definition] = {}
-        self._warned: set[str] = set()
 
     def claim(self, function: Callable[..., object], options: TaskOptions) -> None:
-        """Give a function its name. Warn if that discards a function or options, unless a module is imported again.
+        """Give a function its name. A module that is imported again replaces its own tasks.
 
         Raises:
-            MalformedArgument: a function from another place has the name.
+            MalformedArgument: another function has the name, or this one has it with options that would be lost.
         """
-        name = options.name
-        frames = (frame for frame, _ in walk_stack(sys._getframe()) if frame.f_code.co_name == "<module>")
-        module = next((frame.f_globals for frame in frames), globals())
+        name, here = options.name, sys._getframe()
+        top = next((frame for frame, _ in walk_stack(here) if frame.f_code.co_name == "<module>"), here)
+        module = top.f_globals
         new = _Definition(
             function,
             options,
@@ -75,33 +79,21 @@ class TaskNames:
             _Module(function.__module__, getattr(sys.modules.get(function.__module__), "__file__", None)),
             _Module(module.get("__name__"), module.get("__file__")),
             module.get("__spec__") or module,
+            top.f_code,
         )
         old = self._definitions.get(name, new)
         if old.qualname != new.qualname or not old.home.is_same(new.home):
             raise MalformedArgument(
                 f"{old.origin} and {new.origin} are both named {name!r}; rename one with @app.task(name=...)"
             )
+        if old.function != function and not new.reruns(old):
+            raise MalformedArgument(
+                f"task {name} is defined again by {new.origin}, so the calls of both would run the later function; "
+                "name each with @app.task(name=...), or add functools.wraps to the decorator that they share"
+            )
+        if (lost := old.options.discarded_by(options)) and not new.reruns(old):
+            raise MalformedArgument(
+                f"task {name} is defined again, which would discard options ({', '.join(lost)}); put all options in "
+                "one decorator, or name a second schedule with @app.task(name=..., cron=...)"
+            )
         self._definitions[name] = new
-        is_reimport = old.module.is_same(new.module) and old.execution is not new.execution
-        if old is new or is_reimport or name in self._warned:
-            return
-        if old.function != function:
-            problem = (
-                "the calls of both tasks now run the later function. Give each task its own name with "
-                "@app.task(name=...), or add functools.wraps to the decorator that they share"
-            )
-        elif discarded := old.options.discarded_by(options):
-            problem = (
-                f"options of the first definition are lost ({', '.join(discarded)}). Put all options in one "
-                "decorator; for a second schedule, give its decorator another name: @app.task(name=..., cron=...)"
-            )
-        else:
-            return
-        self._warned.add(name)
-        log.warning(
-            "task %s is defined again by %s, so %s",
-            name,
-            new.origin,
-            problem,
-            extra={"event_key": "emq.tasks.name_repeated"},
-        )

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import logging
 from dataclasses import dataclass, fields
 from typing import Any
 
@@ -14,9 +13,8 @@ from ..queue.deaths import Mark
 from ..queue.declarations import TASK_LANES, Declaration, Limit, Rate, Schedule
 from ..queue.priorities import APP_RANKS, priority_lane
 from ..queue.repeats import require_cron
+from ..queue.validation import require_bool
 from ..support.digits import short_repr
-
-log: logging.Logger = logging.getLogger("emq.worker")
 
 _MAX_RATE_PERIOD_MS = 86_400_000
 _MAX_JOBS = 10**9
@@ -74,24 +72,14 @@ class TaskOptions:
         if self.cron is not None:
             require_cron(self.cron, self.tz)
         self.every_ms: int | None = optional_ms(self.every, "every", allow_zero=False)
-        if type(self.overlap) is not bool:
-            raise MalformedArgument(f"overlap must be True or False, not {short_repr(self.overlap)}")
+        for option in ("overlap", "process", "strict", "finish"):
+            require_bool(getattr(self, option), option)
         if not (self.overlap or self.is_periodic):
             raise MalformedArgument("overlap=False applies only to a task with a schedule, such as cron")
         if self.limit is not None:
             _require_jobs(self.limit, "limit")
         self.rate = None if self.rate is None else _parse_rate(self.rate)
         self.lane: str | None = self._lane_for(self.priority)
-        for option in ("process", "strict", "finish"):
-            # Released programs may pass any true value, so this is not an error.
-            if isinstance(value := getattr(self, option), str) and value:
-                log.warning(
-                    "task %s: %s must be True or False, not %.40r, which counts as True",
-                    self.name,
-                    option,
-                    value,
-                    extra={"event_key": "emq.tasks.option_not_boolean"},
-                )
 
     @property
     def is_periodic(self) -> bool:
@@ -114,13 +102,7 @@ class TaskOptions:
         names |= {
             each.name for each in fields(self) if getattr(self, each.name) != getattr(defaults, each.name)
         }
-        values = {name: (getattr(self, name), getattr(later, name)) for name in sorted(names)}
-        # Two functions, such as those made from the same backoff, cannot be compared.
-        return [
-            name
-            for name, (old, new) in values.items()
-            if old != new and not (callable(old) and callable(new))
-        ]
+        return [name for name in sorted(names) if getattr(self, name) != getattr(later, name)]
 
     def require_no_limits(self, queue: str) -> None:
         """Raise ``MalformedArgument`` if a call in this other queue would escape the task's limit or rate."""

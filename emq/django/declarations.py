@@ -19,7 +19,9 @@ from ..app.celery_hints import advice_for, refusing_options
 from ..app.options import TaskOptions
 from ..backoff import Backoff
 from ..durations import Duration
+from ..errors import MalformedArgument
 from ..support.signatures import signature
+from ..support.wrappers import wrapper_above
 from .celery_hints import MISPLACED_OPTIONS, TASK_OPTIONS
 from .discovery import import_tasks_modules, skipped_modules
 from .framework import base
@@ -59,19 +61,17 @@ def options(
         remember: how long a successful result is kept. The default is the backend's ``RESULT_TTL``.
 
     Raises:
-        MalformedArgument: an option is invalid.
+        MalformedArgument: an option is invalid, or the function already has options that would be lost.
     """
     validated = TaskOptions("task", attempts, timeout, backoff, cron=cron, overlap=overlap, remember=remember)
 
     def decorate(target: T) -> T:
         function: Any = getattr(target, "func", target)  # the decorators work in either order
         if discarded := getattr(function, "emq_options", _NO_OPTIONS).discarded_by(validated):
-            log.warning(
-                "%s has options() twice, which discards options of the first (%s). Put all options in one "
-                "decorator; for a second schedule, declare a second task that calls this one",
-                getattr(function, "__qualname__", "a task"),
-                ", ".join(discarded),
-                extra={"event_key": "emq.django.options_repeated"},
+            raise MalformedArgument(
+                f"{getattr(function, '__qualname__', 'a task')} has options() twice, which would discard options "
+                f"({', '.join(discarded)}); put all options in one decorator, or for a second schedule, declare a "
+                "second task that calls this one"
             )
         function.emq_options = validated
         return target
@@ -82,6 +82,26 @@ def options(
 def options_of(task: Any) -> TaskOptions:
     """Return the options of a Django task."""
     return getattr(task.func, "emq_options", _NO_OPTIONS)
+
+
+def check_declaration(task: Any) -> None:
+    """Raise ``MalformedArgument`` if the task's jobs would run another function, or miss a decorator or options."""
+    path = task.module_path
+    for other in list(getattr(sys.modules.get(task.func.__module__), "__dict__", {}).values()):
+        if issubclass(type(other), base.Task) and other.func is not task.func and other.module_path == path:
+            raise MalformedArgument(
+                f"two tasks are named {path}, so the calls of both would run the same function; "
+                "define each with a def statement and a name of its own"
+            )
+    own = options_of(task)
+    wrapper = wrapper_above(
+        task.func, lambda each: issubclass(type(each), base.Task) and each.func is task.func
+    )
+    if wrapper is not None and (own.is_periodic or getattr(wrapper, "emq_options", own) is not own):
+        raise MalformedArgument(
+            f"task {path} has a decorator above @task, so a worker would skip that decorator and any options() "
+            "above it; swap the two, so that @task comes first"
+        )
 
 
 def check_arguments(task: Any, args: Sequence[object], kwargs: Mapping[str, object]) -> None:

@@ -13,7 +13,7 @@ from ..errors import MalformedArgument
 from ..queue.declarations import Declarations
 from ..queue.jobs import Queue
 from .calls import Call
-from .declarations import check_arguments, discover, options_of
+from .declarations import check_arguments, check_declaration, discover, options_of
 
 _EVENT_KEYS = {
     "emq.declarations.registered": "emq.django.schedule_registered",
@@ -33,11 +33,14 @@ def schedules_of(queue: Queue, alias: str) -> Declarations:
     """Return the schedules of one backend's queue.
 
     Raises:
-        MalformedArgument: a scheduled task requires arguments.
+        MalformedArgument: a scheduled task requires arguments, or `check_declaration` refuses a task of the queue.
     """
     prefix, schedules = f"django:{alias}:", []
     for path, task in discover().items():
-        if not options_of(task).is_periodic or (task.backend, task.queue_name) != (alias, queue.name):
+        if (task.backend, task.queue_name) != (alias, queue.name):
+            continue
+        check_declaration(task)
+        if not options_of(task).is_periodic:
             continue
         try:
             check_arguments(task, (), {})

@@ -28,6 +28,7 @@ from .validation import (
     positive_ms,
     raise_if_refused,
     refuse_invalid_ids,
+    require_bool,
     require_non_negative,
     require_positive,
     to_unix_ms,
@@ -402,7 +403,11 @@ class Lanes(QueueBase):
 
         Source: lua/lane_limit.lua
         """
-        args = (gate_group(group), require_positive(at_most, "a limit"), int(bool(ordered)))
+        args = (
+            gate_group(group),
+            require_positive(at_most, "a limit"),
+            int(require_bool(ordered, "ordered")),
+        )
         if ordered and at_most != 1:
             raise MalformedArgument(f"an ordered lane must have a limit of 1, not {at_most}")
         await self._change_lane("lane_limit", (self._keys.glimit, self._keys.ring), *args)

@@ -13,6 +13,7 @@ from ..app.lifespan import Lifespan, require_lifespan
 from ..backoff import Backoff, CheckedBackoff, check_backoff, exponential, fixed
 from ..durations import as_ms
 from ..errors import MalformedArgument
+from ..queue.validation import require_bool
 from ..results import Claim
 from ..support.digits import short_repr
 
@@ -136,10 +137,8 @@ class WorkerOptions:
                 require_count(name, value)
         if self.prefetch is not None:
             require_count("prefetch", self.prefetch, minimum=0)
-        if type(self.rerun_interrupted) is not bool:
-            raise MalformedArgument(
-                f"rerun_interrupted must be True or False, not {short_repr(self.rerun_interrupted)}"
-            )
+        for name in ("events", "rerun_interrupted"):
+            require_bool(getattr(self, name), name)
         object.__setattr__(self, "backoff", check_backoff(self.backoff))
         if self.lifespan is not None:
             require_lifespan(self.lifespan)

@@ -135,7 +135,6 @@ ADVICE = {
         "`emq.django.schedule_cancelled`."
     ),
     "emq.django.import_failed": "Fix the error in the traceback, and restart the worker.",
-    "emq.django.options_repeated": "Use one `options` decorator, and a second task for a second schedule.",
     "emq.django.shared_cache": "Change the database number or the server in the cache's `LOCATION`.",
     "emq.django.task_in_script": "Define the task in an installed app's `tasks.py`, and import it from there.",
     "emq.django.unsent_signals": "Connect the receiver to the package that emq uses, or change which one it uses.",
@@ -186,7 +185,6 @@ ADVICE = {
     "emq.server.unsupported": "Upgrade or reconfigure the server as the message says.",
     "emq.tasks.calls_refused": "Read each handle's `refused`, correct the cause, and enqueue those calls again.",
     "emq.tasks.connection_discarded": "Nothing, unless it repeats. Then check the database.",
-    "emq.tasks.name_repeated": "Give each task or schedule its own `name`, or use `functools.wraps` in a decorator.",
     "emq.server.certificate_ignored": "Set both `ssl_certfile` and `ssl_keyfile`, or remove the option.",
     "emq.work.batch_doubtful": "Use `--batch` only with a handler that takes a list of jobs.",
     "emq.worker.hooks_left": (
@@ -196,7 +194,6 @@ ADVICE = {
         "Normal briefly in a rolling deploy. Otherwise import the task in the worker's module, or correct its"
         " signature."
     ),
-    "emq.tasks.option_not_boolean": "Convert text, such as an environment variable, to a boolean.",
     "emq.tasks.waits_in_own_queue": "Use a flow, or move one of the tasks to another queue.",
     "emq.work.awaiting_change": "Fix the error above it, and save the file.",
     "emq.work.finishing": "Wait. Keep the service's stop timeout above the longest such job.",

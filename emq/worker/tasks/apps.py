@@ -15,6 +15,7 @@ from ...queue.declarations import Declarations
 from ...queue.jobs import Queue
 from ...queue.priorities import APP_RANKS
 from ...results import WAIT_FOR_WORKER
+from ...support.wrappers import wrapper_above
 from ..workload import Workload
 from .handler import TaskHandler
 from .processes import ProcessPool, ProcessRunner, system_refusal
@@ -40,8 +41,8 @@ def tasks(
 
     Raises:
         MalformedArgument: an item is not a task, two tasks have the same name, the type of an argument is not
-            supported, a periodic task requires arguments, or a child process could not import a task with
-            ``process=True``.
+            supported, a periodic task requires arguments or has a decorator above ``@app.task``, or a child process
+            could not import a task with ``process=True``.
     """
     wait_ms = to_ms(wait_for_worker, "wait_for_worker")
     by_name: dict[str, AppTask[..., ..., Any]] = {}
@@ -83,10 +84,8 @@ def _iter_tasks(items: Iterable[object]) -> Iterator[AppTask[..., ..., Any]]:
 def _describe(tasks: Sequence[AppTask[..., ..., Any]]) -> Workload:
     apps, queues = {task.app for task in tasks}, sorted({task.queue_name for task in tasks})
     for task in tasks:
-        if task.options.is_periodic and (required := task.parameters.required):
-            raise MalformedArgument(
-                f"task {task.name} has a schedule, so its parameter {min(required)} needs a default"
-            )
+        if task.options.is_periodic:
+            _check_periodic(task)
 
     def outbox() -> Store | None:
         for app in apps:
@@ -113,6 +112,24 @@ def _describe(tasks: Sequence[AppTask[..., ..., Any]]) -> Workload:
         finishing=finishing,
         other_queues=lambda: {name for app in apps for name in (*app._queues, *app._chosen_queues)},
     )
+
+
+def _check_periodic(task: AppTask[..., ..., Any]) -> None:
+    """Raise ``MalformedArgument`` unless a scheduled run does what a direct call without arguments does."""
+    if required := task.parameters.required:
+        raise MalformedArgument(
+            f"task {task.name} has a schedule, so its parameter {min(required)} needs a default"
+        )
+    # Stacked tasks share one function, so a wrapper around any of them is above this one too.
+    function = task.function
+    wrapper = wrapper_above(
+        function, lambda each: issubclass(type(each), AppTask) and each.function is function
+    )
+    if wrapper is not None:
+        raise MalformedArgument(
+            f"task {task.name} has a decorator above @app.task, which its scheduled runs would skip; "
+            "swap the two, so that @app.task comes first"
+        )
 
 
 def _shared(setting: str, values: set[T | None]) -> T | None:
