@@ -50,11 +50,7 @@ def equal(sent: Any, arrived: Any, exact: bool = True) -> bool:
             return False
         return all(equal(sent[key], value, exact) for key, value in arrived.items())
     if kind is type(sent) and is_model(sent):
-        has_fields = all(equal(vars(sent).get(name), value, exact) for name, value in vars(arrived).items())
-        others = ([each.model_extra, each.__pydantic_private__] for each in (sent, arrived))
-        return (
-            (has_fields or not exact) if sent == arrived else has_fields and equal(next(others), next(others))
-        )
+        return _equal_models(sent, arrived, exact)
     if kind is datetime and isinstance(sent, datetime) and sent.tzinfo and arrived.tzinfo:
         return not sent - arrived
     if isinstance(sent, Enum) and isinstance(arrived, Enum) and exact:
@@ -71,6 +67,15 @@ def equal(sent: Any, arrived: Any, exact: bool = True) -> bool:
         return all(equal(item, twins[item]) for item in sent)
     # A time with a named zone has no offset, so it equals the same time without a zone.
     return bool(sent == arrived) and not (isinstance(sent, time) and sent.tzinfo and not arrived.tzinfo)
+
+
+def _equal_models(sent: Any, arrived: Any, exact: bool) -> bool:
+    has_equal_fields = all(equal(vars(sent).get(name), value, exact) for name, value in vars(arrived).items())
+    if sent == arrived:
+        return has_equal_fields or not exact
+    return has_equal_fields and equal(
+        [sent.model_extra, sent.__pydantic_private__], [arrived.model_extra, arrived.__pydantic_private__]
+    )
 
 
 def has_repeated_field(mapping: Any) -> bool:

@@ -59,6 +59,11 @@ class Item(BaseModel):
     parts: list["Item"] = []
 
 
+class Alarm(BaseModel):
+    label: str
+    at: time
+
+
 class Login(BaseModel):
     password: SecretStr
 
@@ -79,7 +84,9 @@ Plan, Role = Enum("Plan", {"FREE": SECRET}), Enum("Role", {"ADMIN": SECRET})
 Level, Day = IntEnum("Level", ["LOW"]), IntEnum("Day", ["MONDAY"])
 Colour = StrEnum("Colour", ["RED"])
 Vat = Enum("Vat", {"FULL": Decimal("0.20")})
-FORM = [("tag", SECRET), ("tag", "b")]
+Twin = Enum("Twin", {"TEXT": "1", "NUMBER": Decimal(1)})
+ALARM = Alarm(label="up", at=time(9, tzinfo=BERLIN))
+FORM = [("tag", SECRET), ("tag", "b"), ("page", "1")]
 
 UNCHANGED = [
     *((type(value), value) for value in ("Ада", 2**70, 1.5, True, b"\xff", UUID(int=5), Decimal("1.10"))),
@@ -106,6 +113,7 @@ UNCHANGED = [
     (Item, Item(title="c")),
     (Item, Item(price=None, at=BEFORE_SUMMER, parts=[Item(), Item(title="")])),
     (dict[int, Item], {7: Item(price=3)}),
+    (dict[int, list[datetime]], {7: [BEFORE_SUMMER]}),
 ]
 # The annotation, the value that is sent, and the value that arrives.
 AS_BASE_CLASS = [
@@ -113,6 +121,7 @@ AS_BASE_CLASS = [
     (Any, OrderedDict(a=Text("b")), {"a": "b"}),
     (Any, Level.LOW, 1),
     (str, Colour.RED, "red"),
+    (dict[str, datetime], {Enum("Key", {"AT": "at"}, type=str).AT: BEFORE_SUMMER}, {"at": BEFORE_SUMMER}),
     (datetime, Moment(2027, 3, 27, 9, tzinfo=BERLIN), BEFORE_SUMMER),
     (dict[str, str], MultiDict(FORM[:1]), {"tag": SECRET}),
 ]
@@ -134,6 +143,7 @@ REFUSED = [
     (Role, Plan.FREE, "a member of the annotated enum", Role, Role.ADMIN),
     (Level, Day.MONDAY, "as Day alone", Day, Day.MONDAY),
     (set[Level], {Day.MONDAY}, "as Day alone", set[Day], {Day.MONDAY}),
+    (Twin, Twin.NUMBER, "JSON forms differ", Vat, Vat.FULL),
     (Vat | str, Vat.FULL, "as Vat alone", Vat, Vat.FULL),
     (bytes, "aHVudGVyMg==", "encode or decode it", bytes, SECRET.encode()),
     (str, SECRET.encode(), "encode or decode it", str, SECRET),
@@ -343,6 +353,8 @@ def test_a_model_that_would_change_is_refused_without_its_value():
     with pytest.raises(MalformedArgument, match="secret") as refusal:
         echo(Login).payload(Login(password=SECRET))
     assert SECRET not in str(refusal.value)
+    with pytest.raises(MalformedArgument, match="a different Alarm"):
+        echo(Alarm).payload(ALARM)
 
 
 @pytest.mark.parametrize("module", [__name__, "__main__", "bank"])
@@ -359,7 +371,13 @@ def test_a_class_is_the_same_after_a_reload_or_in_a_script_but_not_in_another_mo
 
 @pytest.mark.parametrize(
     ("annotation", "value"),
-    [(Level, Day.MONDAY), (PositiveInt, -5), (dict, MultiDict(FORM)), (time, time(9, tzinfo=BERLIN))],
+    [
+        (Alarm, ALARM),
+        (Level, Day.MONDAY),
+        (PositiveInt, -5),
+        (dict, MultiDict(FORM)),
+        (time, time(9, tzinfo=BERLIN)),
+    ],
 )
 def test_a_result_that_equals_its_decoded_form_is_never_refused(annotation, value):
     task = echo(Any)
