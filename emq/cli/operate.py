@@ -386,7 +386,7 @@ def drain(
     if lane and scheduled:
         raise typer.BadParameter(
             "--scheduled cannot be limited to a lane; omit it, and delete the lane's scheduled jobs by their IDs "
-            f"with `{program()} remove`. `{program()} browse {queue} scheduled` lists them"
+            f"with `{program()} remove {queue} ID`. `{program()} browse {queue} scheduled` lists them"
         )
     confirm(f"Permanently delete the waiting jobs in {_target_name(queue, lane)}?", yes)
 

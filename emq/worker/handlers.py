@@ -165,11 +165,10 @@ def require_async(function: object, name: str) -> None:
     A handler's parameters are not checked, because a middleware may pass further arguments to it.
     """
     if not is_async(function):
+        for_apps = ". To run an app's tasks, pass emq.tasks(app)" if name == "handler" else ""
         raise MalformedArgument(
             f"{name} must be an async function, not {function!r:.80}: define it with `async def`, "
-            "and run blocking code with `await asyncio.to_thread(...)`"
-            + ". To run an app's tasks, pass emq.tasks(app)"
-            * (name == "handler")
+            f"and run blocking code with `await asyncio.to_thread(...)`{for_apps}"
         )
 
 

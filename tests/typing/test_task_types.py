@@ -132,7 +132,7 @@ def test_a_number_without_a_unit_is_reported() -> None:
 
 
 def test_calling_a_workload_is_reported() -> None:
-    with pytest.raises(emq.MalformedArgument, match="middleware"):
+    with pytest.raises(emq.Again, match="middleware"):
         emq.tasks(app)(held_job())  # type: ignore[operator]
 
 
