@@ -132,8 +132,8 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
             delay: run the job after this delay.
             at: run the job at this time, which must include a time zone.
             id: the ``id`` of an earlier prepared call. Enqueueing it again creates no second job.
-            key: a deduplication key, such as ``invoice:42``. Only one unfinished job of the queue can hold it. It
-                cannot be combined with ``delay`` or ``at``.
+            key: a deduplication key, such as an order's number. Only one unfinished job of this task in the queue can
+                hold it. It cannot be combined with ``delay`` or ``at``.
             ttl: hold the key for this duration, whether or not its job has finished.
             debounce: run only the last call with this key, once this duration has passed without another call.
             lane: the group whose lane the job waits in, from `emq.group`.
@@ -153,7 +153,7 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
             raise MalformedArgument(
                 "transaction needs an app with an outbox: emq.App(outbox=emq.sqlalchemy.Outbox(engine, metadata))"
             )
-        options = SendOptions.parse(delay, at, id, key, ttl, debounce, lane)
+        options = SendOptions.parse(self.name, delay, at, id, key, ttl, debounce, lane)
         if queue is not None and queue != self.queue_name:
             Keyspace(queue)
             self.options.require_no_limits(queue)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from dataclasses import dataclass
 from datetime import datetime
 from functools import cached_property
@@ -9,12 +10,13 @@ from functools import cached_property
 from ..durations import Duration, optional_ms
 from ..errors import MalformedArgument
 from ..ids import is_valid
-from .validation import to_unix_ms
+from ..limits import KEY_CHARS
+from .validation import encode_payload, require_keys, to_unix_ms
 
 
 @dataclass(frozen=True)
 class SendOptions:
-    """Where and when a job is enqueued; see `emq.AppTask.using`."""
+    """Where and when a job is enqueued; see `emq.AppTask.using`. ``key`` has the form that the server stores."""
 
     id: str | None = None
     delay_ms: int | None = None
@@ -46,6 +48,7 @@ class SendOptions:
     @classmethod
     def parse(
         cls,
+        task: str,
         delay: Duration | None,
         at: datetime | None,
         id: str | None,
@@ -54,12 +57,16 @@ class SendOptions:
         debounce: Duration | None,
         lane: str | None,
     ) -> SendOptions:
-        """Convert the arguments of ``using``."""
+        """Convert the arguments that were passed to ``using`` on the task with this name."""
         if not isinstance(at, datetime | None):
             raise MalformedArgument(f"at must be a datetime with a time zone, not {at!r:.60}")
         delay_ms, debounce_ms = optional_ms(delay, "delay"), optional_ms(debounce, "debounce")
         at_ms = None if at is None else to_unix_ms(at)
-        return cls(id, delay_ms, at_ms, key, optional_ms(ttl, "ttl", allow_zero=False), debounce_ms, lane)
+        ttl_ms = optional_ms(ttl, "ttl", allow_zero=False)
+        if key is not None:
+            require_keys([key], ttl_ms, debounce_ms)
+            key = _key_of_task(task, key)
+        return cls(id, delay_ms, at_ms, key, ttl_ms, debounce_ms, lane)
 
     @property
     def is_delayed(self) -> bool:
@@ -70,3 +77,12 @@ class SendOptions:
     def is_plain(self) -> bool:
         """Whether the job has no delay, key or lane."""
         return not self.is_delayed and self.key is None and self.lane is None
+
+
+def _key_of_task(task: str, key: str) -> str:
+    """Return the form in which the server stores a task's key. It differs for any two pairs of a task and a key."""
+    # The escaped name has no colon, so the first colon after it marks the start of the key.
+    stored = "task:" + task.replace("%", "%25").replace(":", "%3A") + ":" + key
+    encoded = encode_payload(stored)
+    # The prefix must not count toward the limit, which every worker applies when it sends the rows of an outbox.
+    return stored if len(stored) <= KEY_CHARS else f"task-sha256:{hashlib.sha256(encoded).hexdigest()}"

@@ -19,13 +19,13 @@ LABELS = [f"order {number}" for number in range(5)]
 
 
 async def key_ttl_s(jobs: emq.Queue, key: str) -> float:
-    return await jobs.conn.command("PTTL", f"{emq.Keyspace(jobs.name).base}de:{key}") / 1_000
+    return await jobs.conn.command("PTTL", f"{emq.Keyspace(jobs.name).base}de:task:note:{key}") / 1_000
 
 
 async def accept_in_turn(shop, jobs: emq.Queue, *, age_s: int) -> None:
     """Send a call for each label with one key, which expires before the next call."""
     for label in LABELS:
-        await jobs.conn.command("DEL", f"{emq.Keyspace(jobs.name).base}de:digest")
+        await jobs.conn.command("DEL", f"{emq.Keyspace(jobs.name).base}de:task:note:digest")
         shop.pass_time(age_s)
         shop.commit(label, key="digest", ttl=HOUR_S)
         await shop.relay_once(jobs.conn)
