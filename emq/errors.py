@@ -120,12 +120,21 @@ class ServerRefused(EmqError):
         code: the first word of the error reply, such as ``OOM`` or ``NOPERM``. For an item that emq rejected before
             sending, the code is ``kind``, ``payload`` or ``size``. A value above the server's limit is ``size`` too.
         message: the rest of the reply.
+        handles: if `emq.App.enqueue_many` raised the error, the handle of each call, in order. A handle's ``refused``
+            is ``None`` if its call was enqueued. A pickled copy of the error has no handles.
     """
+
+    handles: Sequence[Any] = ()
 
     def __init__(self, code: str, message: str) -> None:
         super().__init__(f"{code} {message}".rstrip())
         self.code = code
         self.message = message
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Leave out the handles, because they refer to a connection, which cannot be pickled."""
+        attributes = {name: value for name, value in vars(self).items() if name != "handles"}
+        return _rebuild_error, (type(self), self.args, attributes)
 
 
 class HandshakeRefused(ServerRefused, Unreachable):

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 NATIVE_COMMANDS = {"extend_lock": "EMQ.EXTEND", "extend_locks": "EMQ.EXTENDS"}
 """Maps scripts to their equivalents in native/emq.c, which have the same keys, arguments and replies."""
 
-_READING_SCRIPTS = ("backlog", "counts", "labels", "preview", "state")
+_READING_SCRIPTS = ("backlog", "counts", "labels", "outcome", "preview", "state")
 _SCRIPT_FILE = re.compile(r"([a-z_]+)\.lua")  # not what an editor or an archiver leaves beside a script
 _INCLUDE_LINE = re.compile(r"^( *)-- include: ([a-z_]+)$", re.MULTILINE)
 

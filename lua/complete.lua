@@ -2,13 +2,14 @@
 complete: finish claimed jobs. An error on one job does not affect the others.
 
 Each job leaves a `completed` marker for `remember` ms, so that enqueuing its id again is detected as a duplicate.
+The marker names the job's task, so that the handles of other tasks cannot read its result; see find_job.lua.
 Active jobs are validated one by one, and then deleted in one batch.
 
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 base       string  emq:{q}:
 ARGV   1 lifetime   string  `remember`, the ms that the id stays taken; 0: it is free at once. A space and `linger` may
                             follow: for that many ms at the end, the marker keeps the id taken but reads as absent.
-       2.. id, token        pairs: the job, and the fencing token of its claim, then a space and any result
+       2.. id, token, task  for each job: its id, its fencing token with a space and any result, and its task or ''
 BUILT  job:<id>     hash    the job, or its parent
        job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for
@@ -34,7 +35,7 @@ BUILT  job:<id>     hash    the job, or its parent
        metrics:failed hash the count of dead-lettered jobs
        deaths       list    records of dead jobs that name a hook
        schedule     zset    delayed jobs
-REPLY  {settlement ...}     one for each pair, in input order; a server error on a pair is its settlement
+REPLY  {settlement ...}     one for each job, in input order; a server error on a job is its settlement
        1                    completed
        2                    not yet: send it again. Removing a reaped job from its lane may search the ring.
        0                    no job: no row, or it was completed
@@ -59,9 +60,9 @@ end
 
 -- Read all leases with one command. For an id that appears twice, the second result may be out of date. That is
 -- harmless, because `check` sees that the job is already deleted before it looks at the lease.
-local ids, rows, size = {}, {}, math.floor(#ARGV / 2)
+local ids, rows, size = {}, {}, math.floor(#ARGV / 3)
 for i = 1, size do
-  local id = ARGV[i * 2]
+  local id = ARGV[i * 3 - 1]
   ids[i], rows[i] = id, base .. 'job:' .. id
 end
 local leases = redis.pcall('ZMSCORE', active, unpack(ids)) -- after an error, every leases[i] is nil
@@ -70,7 +71,7 @@ local leases = redis.pcall('ZMSCORE', active, unpack(ids)) -- after an error, ev
 -- job's place, group, parent, `spent` field and result. Parents and jobs with a natural key are created with `spent`
 -- set, so the caller treats that field as a sign that there may be extra keys to delete.
 local function check(i)
-  local id, token, result = ids[i], ARGV[i * 2 + 1], nil
+  local id, token, result = ids[i], ARGV[i * 3], nil
   local job = redis.call('HMGET', rows[i], 'attempts', 'group', 'parent', 'spent')
   local attempts, group = job[1], job[2]
   if not attempts then
@@ -90,8 +91,8 @@ local function check(i)
 end
 
 -- Write one `completed` marker, and return whether it was written. A result that would never be read is left out.
-local function write_marker(row, result)
-  if not note_end(row, 'completed', remember) then
+local function write_marker(row, task, result)
+  if not note_end(row, 'completed', remember, task) then
     return false
   end
   if linger then
@@ -103,15 +104,19 @@ local function write_marker(row, result)
   return true
 end
 
--- Write the `completed` markers for deleted rows. Copying the first marker, with its time to live, is three times as
--- fast as writing each one, but an account or a server may refuse COPY.
-local function write_markers(deleted)
-  local first, try_call = deleted[1], redis.pcall
-  local can_copy = write_marker(first)
-  for i = 2, #deleted do
-    can_copy = can_copy and try_call('COPY', first, deleted[i]) == 1
-    if not can_copy then
-      write_marker(deleted[i])
+-- Write the `completed` markers for the deleted rows of the jobs at `indexes`. Copying a task's first marker, with its
+-- time to live, is three times as fast as writing each one, but an account or a server may refuse COPY.
+local function write_markers(indexes)
+  local first_markers, can_copy, try_call = {}, true, redis.pcall
+  for position = 1, #indexes do
+    local i = indexes[position]
+    local row, task = rows[i], ARGV[i * 3 + 1]
+    local first = first_markers[task]
+    if first and can_copy then
+      can_copy = try_call('COPY', first, row) == 1
+    end
+    if not (first and can_copy) and write_marker(row, task) then
+      first_markers[task] = row
     end
   end
 end
@@ -130,10 +135,10 @@ local function notify_parent(id, result)
   signal_parent(base, id, 'done', result or id)
 end
 
--- Remove a completed job from the queue. Delete the row first: if a missing permission stops the script, that leaves
+-- Remove the i-th job from the queue. Delete the row first: if a missing permission stops the script, that leaves
 -- only an id without a row, which is dropped later.
-local function finish(id, group, place, has_extra_keys, result)
-  local row, dedup = base .. 'job:' .. id, nil
+local function finish(i, group, place, has_extra_keys, result)
+  local id, row, dedup = ids[i], rows[i], nil
   if has_extra_keys then
     -- include: discard
     dedup = redis.call('HGET', row, 'dedup')
@@ -142,7 +147,7 @@ local function finish(id, group, place, has_extra_keys, result)
   else
     redis.call('DEL', row, base .. 'job:' .. id .. ':logs')
   end
-  write_marker(row, result)
+  write_marker(row, ARGV[i * 3 + 1], result)
   take_out(base, id, group, place)
   ring_update(base, group, place)
   if dedup then
@@ -206,7 +211,7 @@ local function write_all(indexes)
   end
   redis.call('DEL', unpack(deleted))
   redis.call('DEL', unpack(logs))
-  write_markers(deleted)
+  write_markers(indexes)
   redis.call('ZREM', base .. 'active', unpack(jobs))
   ring_update_all(completed_by_group)
 end
@@ -220,7 +225,7 @@ local function flush_batch()
   completed = completed + batch_size
   if batch_size > 0 and not pcall(write_all, batch) then
     for _, i in ipairs(batch) do
-      local done, failure = pcall(finish, ids[i], group_of[i], 'active')
+      local done, failure = pcall(finish, i, group_of[i], 'active')
       if not done then
         failed[i], completed = error_of(failure) or { err = tostring(failure) }, completed - 1
       end
@@ -252,7 +257,7 @@ local function complete(i)
     end
     return 1
   end
-  finish(id, group, place, has_extra_keys, result)
+  finish(i, group, place, has_extra_keys, result)
   completed = completed + 1
   return 1
 end

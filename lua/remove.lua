@@ -9,6 +9,7 @@ KEYS   1 row        hash    the job
 ARGV   1 id         string
        2 dedup      string  a natural key that may name it and is not in its row, or ''
        3 remember   int     ms that the id of a cancelled job stays taken; '' to remove the job instead
+       4 task       string  the task that the job must call, or '' for any job
 BUILT  job:<id>     hash    its ancestors and descendants
        job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for
@@ -41,18 +42,23 @@ BUILT  job:<id>     hash    its ancestors and descendants
 REPLY  1                    removed or cancelled
        2                    cancelled, and flow:cancels has work left
        0                    no row, or the job has completed and cannot be cancelled
+       -1                   `task` has no job with this id
        EMQSTATE             the job is dead and cannot be cancelled
        EMQLOCK              an EchoMQ worker holds its lock
 FULL   runs: it serves existing work
 ]]
 local row, base = KEYS[1], KEYS[2]
-local id, dedup, remember = ARGV[1], ARGV[2], ARGV[3]
+local id, dedup, remember, task = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 -- include: number
 -- include: withdraw
 -- include: flow
 -- include: cancel
+-- include: find_job
 
+if task ~= '' and not find_job(base, id, task) then
+  return -1
+end
 local job, cancelling = read_job(base, id), remember ~= ''
 if redis.call('EXISTS', row) == 0 or (cancelling and job.state == 'completed') then
   return 0

@@ -63,9 +63,10 @@ for i = 2, #ARGV do
   if place == 'active' or job.locked then
     verdicts[i - 1] = 2
   elseif job.live and (place or redis.call('ZSCORE', schedule, id)) then
+    local task = task_for_marker(base, id)
     signal_ancestors(base, id, 'lost', 'it was removed', now)
     withdraw(base, id, job, '')
-    note_end(base .. 'job:' .. id, 'cancelled', remember)
+    note_end(base .. 'job:' .. id, 'cancelled', remember, task)
     redis.pcall('PUBLISH', base .. 'events', '{"event":"cancelled","job":"' .. id .. '"}')
     verdicts[i - 1] = 1
   else

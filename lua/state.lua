@@ -6,6 +6,7 @@ An id whose payload was passed on by debouncing has the state of the job that re
 KEYS   1 row        hash    the job
        2 base       string  emq:{q}:
 ARGV   1 id         string
+       2 task       string  the task that the job must call, or '' for any job
 BUILT  job:<id>     hash    the job that received its payload
        pending      zset    waiting jobs without a lane
        active       zset    jobs in flight
@@ -21,20 +22,17 @@ REPLY  pending              is waiting, without a lane
        completed            was completed, and is remembered
        cancelled            was cancelled, and is remembered
        unknown              has a row and is in no set
-       absent               has no row, or only a marker that lingers; see complete.lua
+       absent               has no row or only a marker that lingers (see complete.lua), or calls another task
 FULL   runs: it only reads
 ]]
 local row, base = KEYS[1], KEYS[2]
-local id = ARGV[1]
+local id, task = ARGV[1], ARGV[2]
 
-local job = redis.call('HMGET', row, 'state', 'group', 'linger', 'folded_into')
-if job[4] then
-  id = job[4]
-  row = base .. 'job:' .. id
-  job = redis.call('HMGET', row, 'state', 'group', 'linger')
-end
-local state, group, linger = job[1], job[2], tonumber(job[3] or '')
-if not state or (linger and redis.call('PTTL', row) <= linger) then
+-- include: find_job
+
+local state, group
+id, row, state, group = find_job(base, id, task)
+if not id then
   return 'absent'
 end
 if state == 'completed' then

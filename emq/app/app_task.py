@@ -65,7 +65,7 @@ class AppSender(Generic[P, R]):
         task, options = self._task, self._options
         queue, payload = task._queue_of(self._chosen_queue), with_trace(task.arguments.encode(args, kwargs))
         id, duplicate = queue._enqueue(send_one, payload, options, attempts=task.attempts)
-        return SyncTaskHandle(queue, id, task.decode_result, duplicate)
+        return SyncTaskHandle(queue, id, task, duplicate)
 
     async def aenqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskHandle[R]:
         """Like `enqueue`, without blocking the event loop. The handle's methods are awaited too."""
@@ -76,7 +76,7 @@ class AppSender(Generic[P, R]):
         id, duplicate = await queue.acall(
             lambda queue: send_one(queue, payload, options, attempts=task.attempts)
         )
-        return TaskHandle(queue, id, task.decode_result, duplicate)
+        return TaskHandle(queue, id, task, duplicate)
 
     def prepare(self, /, *args: P.args, **kwargs: P.kwargs) -> PreparedCall[R]:
         """Return a call for `App.enqueue_many` or for a flow. This does not contact the server.
@@ -166,11 +166,11 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
         Args:
             queue: the job's queue, if it was chosen with `using`.
         """
-        return SyncTaskHandle(self._queue_of(queue), id, self.decode_result)._following(self.app.outbox)
+        return SyncTaskHandle(self._queue_of(queue), id, self, outbox=self.app.outbox)
 
     def async_handle(self, id: str, *, queue: str | None = None) -> TaskHandle[R]:
         """Like `handle`, for async code: the handle's methods are awaited."""
-        return TaskHandle(self._queue_of(queue), id, self.decode_result)._following(self.app.outbox)
+        return TaskHandle(self._queue_of(queue), id, self, outbox=self.app.outbox)
 
     def _queue_of(self, chosen_queue: str | None) -> sync.Queue:
         if chosen_queue is None:

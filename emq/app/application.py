@@ -29,7 +29,7 @@ from .job import HeldJob
 from .lifespan import Lifespan, require_lifespan
 from .names import TaskNames
 from .options import TaskOptions
-from .prepared import PreparedCall, aenqueue_calls, enqueue_calls, log_refusals, require_calls
+from .prepared import PreparedCall, aenqueue_calls, enqueue_calls, require_calls
 from .producer import AppProducer
 from .sync_job import SyncJob
 
@@ -146,21 +146,21 @@ class App:
     def enqueue_many(self, calls: Iterable[PreparedCall[R]]) -> list[SyncTaskHandle[R]]:
         """Enqueue prepared calls, up to 200 small ones per round trip, and return their handles in order.
 
-        The calls may differ in task, queue and options, and may be flows. If the server refuses a call, its handle
-        says why in ``refused``, and the others are unaffected. Either all calls have the same ``transaction`` or none.
+        The calls may differ in task, queue and options, and may be flows. All have the same ``transaction``, or none.
 
         Raises:
             MalformedArgument: an item is not a prepared call of this app; nothing was sent.
             NotSent: nothing was sent.
+            ServerRefused: some calls were refused, and the others were enqueued. The error has all the ``handles``.
             Uncertain: a reply was lost and one resend failed. Enqueueing the same calls again adds the missing jobs.
         """
         require_calls(self, batch := list(calls), "enqueue_many")
-        return log_refusals(enqueue_calls(batch)) if batch else []
+        return enqueue_calls(batch) if batch else []
 
     async def aenqueue_many(self, calls: Iterable[PreparedCall[R]]) -> list[TaskHandle[R]]:
         """Like `enqueue_many`, without blocking the event loop. The handles' methods are awaited too."""
         require_calls(self, batch := list(calls), "aenqueue_many")
-        return log_refusals(await aenqueue_calls(batch)) if batch else []
+        return await aenqueue_calls(batch) if batch else []
 
     @overload
     def task(

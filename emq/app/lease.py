@@ -41,6 +41,7 @@ class Lease:
         "_loop",
         "_on_lost",
         "_remember_ms",
+        "_task",
         "_until",
         "_waiters",
         "_was_notified",
@@ -66,6 +67,7 @@ class Lease:
         self.cancelled: bool = False
         self.kept_id_ms: int = 0
         self._remember_ms: int | None = None  # how long the job's task keeps results, if it has its own time
+        self._task = b""  # the name of the job's task, which the server keeps beside its result
         self.progress_at: float | None = None
         self.renew_at: float = renew_at
         self._until = until

@@ -4,23 +4,19 @@ from __future__ import annotations
 
 import copy
 import json
-import logging
 from collections.abc import Mapping, Sequence
-from functools import partial
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
-from ..errors import MalformedArgument, Uncertain
+from ..errors import MalformedArgument
 from ..ids import mint
 from ..outbox.rows import new_row
 from ..outbox.store import AppOutbox
 from ..queue.flows import NO_LANE, Child, OnDeath
 from ..queue.jobs import Queue
-from ..queue.outgoing import Answers, Batch, Outgoing, resend, send_batch
+from ..queue.outgoing import Answers, Batch, Outgoing, batch_refusal, send_calls
 from ..queue.send_options import SendOptions
-from ..queue.validation import encode_payload, raise_if_refused, require_keys
 from ..results import DUPLICATE, ENQUEUED, Refused
-from ..support.clock import now
 from ..support.trace_context import with_trace
 from .handles import SyncTaskHandle, TaskHandle
 
@@ -30,8 +26,6 @@ if TYPE_CHECKING:
 
 R = TypeVar("R", covariant=True)
 Handle = TypeVar("Handle", SyncTaskHandle[Any], TaskHandle[Any])
-
-log: logging.Logger = logging.getLogger("emq.sending")
 
 
 class PreparedCall(Generic[R]):
@@ -54,9 +48,6 @@ class PreparedCall(Generic[R]):
         transaction: object = None,
         queue: str | None = None,
     ) -> None:
-        if options.key is not None:
-            require_keys([options.key], options.ttl_ms, options.debounce_ms)
-            encode_payload(options.key)
         self.id: str = options.id or mint("JOB")
         self._task = task
         self._queue_name = queue or task.queue_name
@@ -107,15 +98,11 @@ class PreparedCall(Generic[R]):
             NotSent, ServerRefused: the job was not enqueued.
             Uncertain: a reply was lost and one resend failed. Enqueue this call again, or a flow may wait indefinitely.
         """
-        (handle,) = enqueue_calls([self])
-        raise_if_refused(self.id, handle.refused or ENQUEUED)
-        return handle
+        return enqueue_calls([self])[0]
 
     async def aenqueue(self) -> TaskHandle[R]:
         """Like `enqueue`, without blocking the event loop."""
-        (handle,) = await aenqueue_calls([self])
-        raise_if_refused(self.id, handle.refused or ENQUEUED)
-        return handle
+        return (await aenqueue_calls([self]))[0]
 
     def _has_single_attempt(self) -> bool:
         return self._has_single_attempt_child or self._task.attempts == 1
@@ -152,7 +139,7 @@ def enqueue_calls(calls: Sequence[PreparedCall[R]]) -> list[SyncTaskHandle[R]]:
     if (outbox := _outbox_of(calls)) is None:
         return _handles(SyncTaskHandle, calls, task.queue.call(lambda queue: _send(queue, calls)))
     outbox._insert(calls[0]._transaction, [new_row(call._outgoing()) for call in calls], task.app._producer)
-    return [call._task.handle(call.id, queue=call._queue_name) for call in calls]
+    return _handles(SyncTaskHandle, calls, outbox=outbox)
 
 
 async def aenqueue_calls(calls: Sequence[PreparedCall[R]]) -> list[TaskHandle[R]]:
@@ -160,10 +147,9 @@ async def aenqueue_calls(calls: Sequence[PreparedCall[R]]) -> list[TaskHandle[R]
     task = calls[0]._task
     if (outbox := _outbox_of(calls)) is None:
         return _handles(TaskHandle, calls, await task.queue.acall(lambda queue: _send(queue, calls)))
-    await outbox._ainsert(
-        calls[0]._transaction, [new_row(call._outgoing()) for call in calls], task.app._producer
-    )
-    return [call._task.async_handle(call.id, queue=call._queue_name) for call in calls]
+    rows = [new_row(call._outgoing()) for call in calls]
+    await outbox._ainsert(calls[0]._transaction, rows, task.app._producer)
+    return _handles(TaskHandle, calls, outbox=outbox)
 
 
 def _outbox_of(calls: Sequence[PreparedCall[Any]]) -> AppOutbox | None:
@@ -184,41 +170,26 @@ async def _send(any_queue: Queue, calls: Sequence[PreparedCall[Any]]) -> Answers
         [call._options for call in calls],
         [call._children for call in calls],
     )
-    send, sent_at = partial(send_batch, any_queue.conn, batch), now()
-    try:
-        try:
-            return await send()
-        except Uncertain as error:
-            has_single_attempt = any(call._has_single_attempt() for call in calls)
-            return await resend(send, batch.ids, error, sent_at, has_single_attempt=has_single_attempt)
-    except Uncertain as error:
-        error.add_note("Enqueueing the same prepared calls again adds only the missing jobs.")
-        raise
+    return await send_calls(any_queue.conn, batch, lambda: any(call._has_single_attempt() for call in calls))
 
 
-def _handles(kind: type[Handle], calls: Sequence[PreparedCall[Any]], answers: Answers) -> list[Handle]:
-    handles, task, queue_name = [], None, None
-    for call, verdict, holder in zip(calls, *answers, strict=True):
-        if call._task is not task or call._queue_name != queue_name:
-            task, queue_name = call._task, call._queue_name
-            queue, decode = task.app.queue(queue_name), task.decode_result
-        handles.append(kind(queue, holder or call.id, decode, verdict is DUPLICATE))
+def _handles(
+    kind: type[Handle],
+    calls: Sequence[PreparedCall[Any]],
+    answers: Answers | None = None,
+    outbox: AppOutbox | None = None,
+) -> list[Handle]:
+    """Return the handles of calls that the server has answered, or that are in an outbox. Raise if any was refused."""
+    verdicts, holders = answers or ([ENQUEUED] * len(calls), [call.id for call in calls])
+    handles, queue_name, has_refusal = [], None, False
+    for call, verdict, holder in zip(calls, verdicts, holders, strict=True):
+        if call._queue_name != queue_name:
+            queue = call._task.app.queue(queue_name := call._queue_name)
+        handles.append(kind(queue, holder or call.id, call._task, verdict is DUPLICATE, outbox))
         if type(verdict) is Refused:
-            handles[-1].refused = verdict
-    return handles
-
-
-def log_refusals(handles: list[Handle]) -> list[Handle]:
-    """Log the refusals in a batch, because its caller may never look at the handles. Return the handles."""
-    if refusals := [(handle.id, handle.refused) for handle in handles if handle.refused]:
-        id, first = refusals[0]
-        log.error(
-            "%d of %d calls were not enqueued, such as %s (%s): %s",
-            len(refusals),
-            len(handles),
-            id,
-            first.code,
-            first.message,
-            extra={"event_key": "emq.tasks.calls_refused"},
-        )
+            handles[-1].refused, has_refusal = verdict, True
+    if has_refusal:
+        error = batch_refusal([call.id for call in calls], verdicts)
+        error.handles = handles
+        raise error
     return handles

@@ -12,15 +12,16 @@ from django.db import DEFAULT_DB_ALIAS
 from django.utils import timezone
 from django.utils.crypto import constant_time_compare
 
-from ..app.handles import SyncTaskHandle
 from ..connection.urls import DEFAULT_URL
 from ..durations import Duration
 from ..errors import MalformedQueue
 from ..ids import mint
 from ..outbox.receipts import is_lost
+from ..outbox.tracking import Tracker
 from ..queue.outgoing import Outgoing, send_one
 from ..queue.send_options import SendOptions
 from ..queue.validation import to_unix_ms
+from ..support.background import run_now
 from ..support.trace_context import with_trace
 from ..sync import Producer, Queue
 from . import records
@@ -155,7 +156,9 @@ class EmqBackend(_VersionChecked):
         return build_result(record.call.enqueued_task(declared, id.queue), id.job_id, record)
 
     def _cancel(self, id: ResultId) -> None:
-        SyncTaskHandle(_queue(self.active_url, id.queue), id.job_id, bytes)._following(self.outbox).cancel()
+        # The job's task needs no check, because `get_result` has already checked the secret in the id.
+        queue = _queue(self.active_url, id.queue)
+        run_now(Tracker(queue, id.job_id, "", self.outbox, is_blocking=True).cancel())
 
     def _load(self, id: ResultId) -> records.Record | None:
         """Return a task's record, which comes from the outbox while its job is unsent or lost."""

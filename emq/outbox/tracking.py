@@ -1,4 +1,4 @@
-"""Implements ``status``, ``result`` and ``cancel`` for the handle of a job that may still be in the outbox."""
+"""Implements the operations of a task's handle, whose job may be in the queue or still in the outbox."""
 
 from __future__ import annotations
 
@@ -6,11 +6,13 @@ import asyncio
 import contextlib
 import time
 from collections.abc import Awaitable, Callable, Iterator
-from typing import TypeVar
+from typing import TypeVar, cast
 
 from .. import sync
 from ..errors import Gone, NotSent, Uncertain
+from ..queue.dead_letter_log import HEAD_BYTES, task_name
 from ..queue.jobs import Queue
+from ..queue.running_job import require_other_queue
 from ..queue.views import State
 from ..support.clock import now
 from .receipts import Receipts, is_lost
@@ -25,39 +27,54 @@ _PLACEHOLDER_DELAY_MS = 60_000
 
 
 class Tracker:
-    """The operations of a job's handle, for async code.
+    """The operations of a job's handle. Each asks the queue first, and looks in the outbox if the job is not there.
 
-    Each operation asks the queue first, and looks in the outbox table if the job is not there.
+    Args:
+        task: the name of the handle's task. A job or a row that calls another task counts as absent, unless this is
+            empty.
+        store: the outbox that may hold the job, if any.
+        is_blocking: make the coroutines block instead of suspending, so that `emq.support.background.run_now` can run
+            them.
     """
 
-    def __init__(self, store: Store, queue: sync.Queue, id: str) -> None:
-        self._store = store
+    def __init__(
+        self, queue: sync.Queue, id: str, task: str, store: Store | None, *, is_blocking: bool
+    ) -> None:
         self._queue = queue
         self._id = id
+        self._task = task
+        self._store = store
+        self._is_blocking = is_blocking
 
     async def status(self) -> State:
         """Return the job's state, which is ``PENDING`` until it has been sent."""
+
+        async def read(queue: Queue) -> State:
+            return (await queue.admin._states([self._id], self._task))[0]
+
         try:
-            state = await self._call(lambda queue: queue.admin.state(self._id))
+            state = await self._call(read)
         except (NotSent, Uncertain):
             if await self._is_unsent():
                 return State.PENDING
             raise
-        if state is not State.ABSENT:
+        if state is not State.ABSENT or self._store is None:
             return state
-        return (
-            State.PENDING
-            if await self._is_on_its_way()
-            else await self._call(lambda queue: queue.admin.state(self._id))
-        )
+        return State.PENDING if await self._is_on_its_way() else await self._call(read)
+
+    async def progress(self) -> str | None:
+        """Return the job's latest progress, if it has any."""
+        return await self._call(lambda queue: queue._results.progress(self._id, self._task))
 
     async def result(self, within_s: float | None) -> bytes:
         """Wait until the job has been sent, and then for its stored result."""
+        if self._store is None:
+            return await self._call(lambda queue: queue._result(self._id, self._task, within_s))
         deadline, interval_s = None if within_s is None else now() + within_s, 0.005
 
         async def wait(queue: Queue) -> bytes:
             try:
-                return await queue.result(self._id, within_s=deadline and max(0.001, deadline - now()))
+                return await queue._result(self._id, self._task, deadline and max(0.001, deadline - now()))
             except TimeoutError:
                 raise TimeoutError(
                     f"job {self._id} of queue {queue.name} did not finish within {within_s} s"
@@ -71,6 +88,8 @@ class Tracker:
                 # more.
                 with _explaining_absence():
                     return await self._call(wait)
+            with contextlib.suppress(NotSent, Uncertain):
+                await self._call(lambda queue: require_other_queue(queue.conn, queue.name, self._id))
             if deadline is not None and now() + interval_s >= deadline:
                 raise TimeoutError(
                     f"job {self._id} was still in the outbox after {within_s} s; "
@@ -81,6 +100,9 @@ class Tracker:
 
     async def cancel(self) -> None:
         """Cancel the job, and delete its rows."""
+        if self._store is None:
+            await self._call(lambda queue: queue._cancel(self._id, self._task))
+            return
         row = await self._find()
 
         async def cancel(queue: Queue) -> None:
@@ -89,7 +111,7 @@ class Tracker:
             # send arrives afterwards, the queue ignores it as a duplicate.
             if row is not None and (row.sent_ms is None or await is_lost(queue.conn, row)):
                 await queue.enqueue_in(self._id, row.payload or "", delay_ms=_PLACEHOLDER_DELAY_MS)
-            await queue.cancel(self._id)
+            await queue._cancel(self._id, self._task)
 
         def delete(table: Table) -> list[Row]:
             rows = [row for row in table.heads("job_id", [self._id]) if row.queue == self._queue.name]
@@ -120,32 +142,27 @@ class Tracker:
         )
 
     async def _find(self) -> Row | None:
-        row = await self._query(lambda table: table.first("job_id", self._id))
-        return row if row is not None and row.queue == self._queue.name else None
+        row = (
+            None if self._store is None else await self._query(lambda table: table.first("job_id", self._id))
+        )
+        if row is None or row.queue != self._queue.name:
+            return None
+        task = task_name((row.payload or "")[:HEAD_BYTES].encode())
+        return None if task and self._task and task != self._task else row
 
     async def _call(self, operation: Callable[[Queue], Awaitable[T]]) -> T:
-        return await self._queue.acall(operation)
+        return self._queue.call(operation) if self._is_blocking else await self._queue.acall(operation)
 
     async def _query(self, operation: Callable[[Table], T]) -> T:
+        store = cast("Store", self._store)
         with database_errors():
-            return await self._store._aquery(operation)
+            return store._query(operation) if self._is_blocking else await store._aquery(operation)
 
     async def _sleep(self, seconds: float) -> None:
-        await asyncio.sleep(seconds)
-
-
-class BlockingTracker(Tracker):
-    """A tracker whose coroutines block instead of suspending. Run them with `emq.support.background.run_now`."""
-
-    async def _call(self, operation: Callable[[Queue], Awaitable[T]]) -> T:
-        return self._queue.call(operation)
-
-    async def _query(self, operation: Callable[[Table], T]) -> T:
-        with database_errors():
-            return self._store._query(operation)
-
-    async def _sleep(self, seconds: float) -> None:
-        time.sleep(seconds)  # noqa: ASYNC251
+        if self._is_blocking:
+            time.sleep(seconds)  # noqa: ASYNC251
+        else:
+            await asyncio.sleep(seconds)
 
 
 @contextlib.contextmanager

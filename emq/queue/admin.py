@@ -362,8 +362,12 @@ class Admin:
 
         Source: lua/state.lua
         """
+        return await self._states(ids, "")
+
+    async def _states(self, ids: Iterable[str], task: str) -> list[State]:
+        """Like `states`, but a job is absent if it calls another task than ``task``, unless that is empty."""
         k = self._keys
-        calls = [((k.job(id), k.base), (id,)) for id in ids]
+        calls = [((k.job(id), k.base), (id, task)) for id in ids]
         replies = await self._conn.flush(script("state"), calls) if calls else []
         return [_parse_state(checked(reply)) for reply in replies]
 
@@ -442,7 +446,7 @@ class Admin:
         """
         k = self._keys
         with about(id):
-            reply = await self._conn.run(script("remove"), (k.job(id), k.base), (id, dedup_id or "", ""))
+            reply = await self._conn.run(script("remove"), (k.job(id), k.base), (id, dedup_id or "", "", ""))
         require_row(reply, id)
 
     async def dedup_owner(self, dedup_id: str) -> str | None:

@@ -147,13 +147,17 @@ class Queue(Enqueueing):
 
         Source: lua/remove.lua
         """
+        await self._cancel(id, "")
+
+    async def _cancel(self, id: str, task: str) -> None:
+        """Like `cancel`, but a job is unknown if it calls another task than ``task``, unless that is empty."""
         k = self._keys
         with about(id):
-            reply = await self._conn.run(script("remove"), (k.job(id), k.base), (id, "", self._remember_ms))
-            if not reply:
+            args = (id, "", self._remember_ms, task)
+            if (reply := await self._conn.run(script("remove"), (k.job(id), k.base), args)) <= 0:
                 # Debouncing may have passed this id's payload to another job. That job is not cancelled
                 # automatically, because a later enqueue may have replaced its payload by now.
-                if folded_into := await self._conn.command("HGET", k.job(id), "folded_into"):
+                if reply == 0 and (folded_into := await self._conn.command("HGET", k.job(id), "folded_into")):
                     raise Gone(f"debouncing passed its payload to {folded_into.decode()}; cancel that job")
                 raise Gone(
                     f"queue {k.queue} has no such job, or it was completed; "
@@ -177,11 +181,17 @@ class Queue(Enqueueing):
             Cancelled: the job was cancelled.
             Gone: the job never existed or was removed, or its result has expired.
             TimeoutError: the job did not end within ``within_s`` seconds.
+            Dead: the job is unfinished, and the caller is an app's task that is running in this queue.
+
+        Source: lua/outcome.lua
         """
-        within_s = as_seconds(within_s)
+        return await self._result(id, "", as_seconds(within_s))
+
+    async def _result(self, id: str, task: str, within_s: float | None) -> bytes:
+        """Like `result`, but a job is unknown if it calls another task than ``task``, unless that is empty."""
         try:
             async with asyncio.timeout(within_s):
-                return await self._results.result(id)
+                return await self._results.result(id, task)
         except TimeoutError:
             raise TimeoutError(f"job {id} of queue {self.name} did not finish within {within_s} s") from None
 

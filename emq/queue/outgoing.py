@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Hashable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 
-from ..errors import EmqError, NotSent, Uncertain, reason_of
+from ..errors import EmqError, NotSent, ServerRefused, Uncertain, reason_of
 from ..ids import mint
 from ..results import DUPLICATE, ENQUEUED, Refused, Verdict
 from ..support.clock import now
@@ -75,6 +75,35 @@ async def send_one(
         error.add_note(f"To retry without creating a second job, enqueue with .using(id={id!r}).")
         raise
     return holder, verdict is not ENQUEUED and raise_if_refused(id, verdict) is DUPLICATE
+
+
+async def send_calls(conn: Connector, batch: Batch, has_single_attempt: Callable[[], bool]) -> Answers:
+    """Enqueue prepared calls. If a reply is lost, send them once more; see `resend`."""
+    send, sent_at = partial(send_batch, conn, batch), now()
+    try:
+        try:
+            return await send()
+        except Uncertain as error:
+            return await resend(send, batch.ids, error, sent_at, has_single_attempt=has_single_attempt())
+    except Uncertain as error:
+        error.add_note("Enqueueing the same prepared calls again adds only the missing jobs.")
+        raise
+
+
+def batch_refusal(ids: Sequence[str], verdicts: Sequence[Verdict]) -> ServerRefused:
+    """Return the error for prepared calls of which at least one was refused. It has the code of the first such call."""
+    refusals = [
+        (id, verdict) for id, verdict in zip(ids, verdicts, strict=True) if isinstance(verdict, Refused)
+    ]
+    id, first = refusals[0]
+    error = ServerRefused(first.code, f"{id}: {first.message}")
+    if len(ids) > 1:
+        error.add_note(
+            f"{len(refusals):,} of {len(ids):,} calls were refused, and all the others were enqueued. This error's "
+            "`handles` has a handle for each call. Correct the cause, and then enqueue the calls again whose handle "
+            "has `refused` set."
+        )
+    return error
 
 
 async def send_batch(conn: Connector, batch: Batch, remember_ms: int | None = None) -> Answers:

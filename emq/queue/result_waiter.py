@@ -6,12 +6,14 @@ import asyncio
 import contextlib
 from collections.abc import AsyncIterator
 
+from ..connection.resp import Reply
 from ..connection.transport import Transport
 from ..errors import Cancelled, Died, Gone
 from ..keys import Keyspace
+from ..scripts import script
 from ..support.background import cancel_and_wait, start_task, wait_at_most
 from .events import Events
-from .settling import is_lingering
+from .running_job import require_other_queue
 
 POLL_INTERVAL_S = 5.0
 """How often a job's state is polled when no event arrives, because events can be missed or turned off."""
@@ -33,33 +35,47 @@ class ResultWaiter:
         self._listener: asyncio.Task[None] | None = None
         self._wakeups_by_job: dict[str, set[asyncio.Event]] = {}
 
-    async def result(self, id: str) -> bytes:
-        """Wait for a job to end and return its result. See :meth:`emq.Queue.result`."""
-        id, result = await self._read_result(id)
+    async def result(self, id: str, task: str) -> bytes:
+        """Wait for a job to end and return its result. See :meth:`emq.Queue.result`.
+
+        Args:
+            task: the name of the task that the job must call, or an empty string for any job.
+        """
+        id, result = await self._read_result(id, task)
         if result is not None:
             return result
+        await require_other_queue(self._conn, self._keys.queue, id)
         async with self._subscribed(id) as wakeup:
             await wait_at_most(POLL_INTERVAL_S, self._listening)
-            while (result := (await self._read_result(id))[1]) is None:
+            while (result := (await self._read_result(id, task))[1]) is None:
                 await wait_at_most(POLL_INTERVAL_S, wakeup)
                 wakeup.clear()
         return result
 
-    async def _read_result(self, id: str) -> tuple[str, bytes | None]:
+    async def progress(self, id: str, task: str) -> str | None:
+        """Return the latest progress of a job of ``task``, if there is such a job and it has reported any."""
+        reply = await self._read(id, task, "progress")
+        return reply[2].decode(errors="replace") if reply and reply[2] is not None else None
+
+    async def _read(self, id: str, task: str, field: str) -> Reply:
+        k = self._keys
+        return await self._conn.run(script("outcome"), (k.job(id), k.base), (id, task, field))
+
+    async def _read_result(self, id: str, task: str) -> tuple[str, bytes | None]:
         """Return a job's id and its result. The result is ``None`` if the job has not ended.
 
         If debouncing passed the payload of ``id`` on to another job, return the id and the result of that other job.
         """
-        row, fields = self._keys.job(id), ("state", "result", "last_error", "folded_into", "linger")
-        state, result, error, folded_into, linger_ms = await self._conn.command("HMGET", row, *fields)
-        if folded_into is not None:
-            return await self._read_result(folded_into.decode())
-        if state is None or await is_lingering(self._conn, row, linger_ms):
-            raise Gone(f"{id} has no row: it never existed, was removed, or its result has expired")
+        if not (reply := await self._read(id, task, "result")):
+            other_task = f", or it is not a call of task {task}" if task else ""
+            raise Gone(
+                f"{id} has no row: it never existed, was removed, or its result has expired{other_task}"
+            )
+        id, (state, result, error) = reply[0].decode(), reply[1:]
         if state == b"cancelled":
             raise Cancelled(f"{id} was cancelled")
         if state == b"dead":
-            raise Died(id, (error or b"").decode(errors="replace"))
+            raise Died(id, error.decode(errors="replace"))
         return id, ((result or b"") if state == b"completed" else None)
 
     @contextlib.asynccontextmanager

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from typing import Any, Literal, cast
 
@@ -66,7 +66,7 @@ class Settling(QueueCore):
         Source: lua/complete.lua
         """
         k = self._keys
-        args = (self._remember_ms, gate(id), _with_result(format_token(token), encode_payload(result)))
+        args = (self._remember_ms, gate(id), _with_result(format_token(token), encode_payload(result)), "")
         with about(id):
             (settlement,) = await self._conn.run(script("complete"), (k.active, k.base), args)
             require_job(settlement)
@@ -99,15 +99,24 @@ class Settling(QueueCore):
         results: Mapping[str, str | bytes] | None,
         result_ms: int,
         id_ms: int,
+        tasks: Sequence[bytes] = (),
     ) -> list[Settlement | Refused]:
-        """Like `complete_many`, but keep the results for ``result_ms``, and the ids for ``id_ms``, which is no less."""
+        """Like `complete_many`, but keep the results for ``result_ms``, and the ids for ``id_ms``, which is no less.
+
+        Args:
+            tasks: the name of each job's task, which its marker keeps. It is empty for a job that calls no task.
+        """
         ids, tokens, outcomes = split_held_jobs(held, "complete")
         lifetime = f"{id_ms} {id_ms - result_ms}" if id_ms > result_ms else id_ms
         words: list[bytes] = []
+        names = tasks if any(tasks) else [""] * len(ids)  # a call that has only text is encoded faster
         if results:
             bodies = [encode_payload(results.get(id, b"")) for id in ids]
             words = list(map(_with_result, tokens, bodies))
-        keys, columns = (self._keys.active, self._keys.base), (ids, words or tokens)
+        keys, columns = (
+            (self._keys.active, self._keys.base),
+            (ids, words or tokens, names),
+        )
         send = partial(self._flush, "complete", keys, columns, outcomes, _read_completion, words, (lifetime,))
         outcomes[:] = await send()
         try:

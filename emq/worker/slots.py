@@ -20,13 +20,12 @@ from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import Executor
 from contextvars import ContextVar, copy_context
 from functools import partial
-from typing import Any, cast
+from typing import Any
 
-from ..app.running_job import current_slot
 from ..results import Claim
 from .threads import JobThreads
 
-_current_slot = cast("ContextVar[Slot | None]", current_slot)
+_current_slot: ContextVar[Slot | None] = ContextVar("emq_slot", default=None)
 _slot_by_task: dict[asyncio.Task[Any], Slot] = {}
 _slot_by_thread_id: dict[int, Slot] = {}
 
@@ -53,11 +52,6 @@ class Slot:
         self.threads: int = 0
         self.after_threads: tuple[Callable[[], None], ...] = ()
         self.resumed_at: float = 0.0
-
-    @property
-    def queue(self) -> str | None:
-        """The name of the worker's queue, or ``None`` once the slot is closed."""
-        return self.pool.queue if self.open else None
 
     @property
     def is_running(self) -> bool:

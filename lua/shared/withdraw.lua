@@ -3,6 +3,7 @@
 -- include: discard
 -- include: ended
 -- include: unblock
+-- include: task_of
 
 -- Return the fields of a job that `withdraw` and its callers need.
 local function read_job(base, id)
@@ -28,13 +29,21 @@ local function keep_place(base, id, job)
   return place and redis.pcall('ZADD', base .. 'stopping', deadline, place) == 1
 end
 
+-- Return the name of a job's task, for its marker. The server copies the whole payload into the script, so this counts
+-- against the `search_budget`.
+local function task_for_marker(base, id)
+  local task, size = task_of(base .. 'job:' .. id)
+  search_budget = search_budget - size / 8
+  return task
+end
+
 -- Take a job out of the queue, wherever it is. The job is removed if `remember` is '', and cancelled otherwise.
 local function withdraw(base, id, job, remember)
-  local place = place_of(base, id, job.group)
+  local place, task = place_of(base, id, job.group), remember ~= '' and task_for_marker(base, id)
   -- Delete the row first. If a later command fails, only an id without a row remains, which is dropped later.
   discard(base, id, remember, remember ~= '' or job.state == 'cancelled')
   if remember ~= '' then
-    note_end(base .. 'job:' .. id, 'cancelled', remember)
+    note_end(base .. 'job:' .. id, 'cancelled', remember, task)
   end
   local is_kept = keep_place(base, id, job)
   if place then

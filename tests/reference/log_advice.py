@@ -183,7 +183,6 @@ ADVICE = {
     "emq.server.eviction_enabled": "Change the policy, and move any cache to another server.",
     "emq.server.unavailable": "Restore the queue server. It is logged once per outage or refused step.",
     "emq.server.unsupported": "Upgrade or reconfigure the server as the message says.",
-    "emq.tasks.calls_refused": "Read each handle's `refused`, correct the cause, and enqueue those calls again.",
     "emq.tasks.connection_discarded": "Nothing, unless it repeats. Then check the database.",
     "emq.server.certificate_ignored": "Set both `ssl_certfile` and `ssl_keyfile`, or remove the option.",
     "emq.work.batch_doubtful": "Use `--batch` only with a handler that takes a list of jobs.",
@@ -194,7 +193,6 @@ ADVICE = {
         "Normal briefly in a rolling deploy. Otherwise import the task in the worker's module, or correct its"
         " signature."
     ),
-    "emq.tasks.waits_in_own_queue": "Use a flow, or move one of the tasks to another queue.",
     "emq.work.awaiting_change": "Fix the error above it, and save the file.",
     "emq.work.finishing": "Wait. Keep the service's stop timeout above the longest such job.",
     "emq.work.forced_exit": "Call `job.lease.check()` in long loops, and give network calls a timeout.",

@@ -144,18 +144,19 @@ def _sender_for(jobs: QueueBase, ending: Ending) -> _Sender:
 
 
 async def _complete(jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answer]:
-    return await jobs.complete_many(endings, _results_of(endings))
+    return await _CompleteAndKeep(jobs.remember_ms, jobs.remember_ms)(jobs, endings)
 
 
 @dataclass(frozen=True, slots=True)
 class _CompleteAndKeep:
-    """Completes jobs whose results or ids are not kept for the queue's usual time. Equal senders share a batch."""
+    """Completes jobs, and keeps their results and their ids for these times. Equal senders share a batch."""
 
     result_ms: int
     id_ms: int
 
     async def __call__(self, jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answer]:
-        return await jobs._complete_many(endings, _results_of(endings), self.result_ms, self.id_ms)
+        tasks = [b"" if ending.lease is None else ending.lease._task for ending in endings]
+        return await jobs._complete_many(endings, _results_of(endings), self.result_ms, self.id_ms, tasks)
 
 
 def _results_of(endings: Sequence[Ending]) -> dict[str, str | bytes]:

@@ -25,6 +25,7 @@ from typing import Any, cast
 
 from ...app.arguments import parse_payload
 from ...app.definition import TaskDefinition
+from ...queue.running_job import RunningJob, current_job
 from ...results import DONE
 from ...support.background import run_now
 from ...support.escaping import SafeFormatter
@@ -59,7 +60,7 @@ def main() -> None:
     outlive_terminal()
     escape_unencodable()
     while True:
-        location, sys.argv, log_level, options, decimal_fields = json.loads(_receive(channel))
+        location, sys.argv, log_level, options, decimal_fields, job = json.loads(_receive(channel))
         try:
             runner = _load(Location(*location))
         except BaseException as error:
@@ -68,6 +69,7 @@ def main() -> None:
         vars(runner.task.options).update(options)
         _start_logging(log_level)
         note_inherited()
+        current_job.set([RunningJob(*job)] if job else [])
         decimal.setcontext(decode_decimal_context(decimal_fields))
         channel.sendall(frame_message(encode_returned(DONE)))
         channel.sendall(frame_message(_run(runner, _receive(channel))))

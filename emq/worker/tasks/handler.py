@@ -10,6 +10,8 @@ from ...app.arguments import PAYLOAD_PREFIX, parse_payload
 from ...app.job import HeldJob
 from ...app.returns import RefusedResult
 from ...outbox.rows import KEPT_ID_MS
+from ...queue.dead_letter_log import task_name
+from ...queue.running_job import current_job
 from ...queue.settling import MIN_KEPT_ID_MS
 from ...results import WAIT_FOR_WORKER, Again, Claim, Dead, Unrunnable
 from ..options import JobPolicy
@@ -68,15 +70,22 @@ class TaskHandler:
         if self._has_outbox is None:  # decided only now, because an app may get its outbox in its lifespan
             self._has_outbox = self._workload.outbox() is not None
         runner, values = self._read_call(job.payload)
+        name = runner.task.name
         if (claim := current_claim()) is not None and claim.payload is not job.payload:
             self._require_same_options(runner, claim.payload)
+            name = task_name(claim.payload) or name  # the job's handle belongs to the task that was enqueued
+        job.lease._task = name.encode()
         if self._has_outbox or job.max_attempts == 1:
             job.lease.kept_id_ms = max(
                 job.lease.kept_id_ms, KEPT_ID_MS if self._has_outbox else MIN_KEPT_ID_MS
             )
         if (remember_ms := runner.task.options.remember_ms) is not None:
             job.lease._remember_ms = remember_ms
-        outcome = await runner.run(job, values)
+        current_job.set(running := [] if claim is None else [job])  # a job that a test has made has no claim
+        try:
+            outcome = await runner.run(job, values)
+        finally:
+            running.clear()
         if type(outcome) is RefusedResult:
             problem = f"cannot store a result of task {runner.task.name}"
             self._log_once(problem, f"Its job still completes: {outcome.reason}")

@@ -24,6 +24,7 @@ from typing import Any, TypeAlias
 from ...app.definition import TaskDefinition
 from ...app.job import HeldJob
 from ...errors import MalformedArgument, ProcessDied
+from ...queue.running_job import RunningJob, running_job
 from ...results import DONE, Again
 from ...support.subprocesses import describe_exit, python_command
 from ..options import JobPolicy
@@ -38,8 +39,8 @@ CHILD_OPTIONS = ("strict",)
 
 _IS_UNIX = os.name == "posix"
 
-_Source: TypeAlias = tuple[Location, dict[str, Any]]
-"""Where a child finds a task, and the values of `CHILD_OPTIONS`."""
+_Source: TypeAlias = tuple[Location, dict[str, Any], RunningJob | None]
+"""Where a child finds a task, the values of `CHILD_OPTIONS`, and the job that it is about to run."""
 
 # Set sys.path before the import, so that the child loads the same emq as the worker.
 _BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.worker.tasks.child import main; main()"
@@ -53,8 +54,8 @@ class ProcessRunner(Runner):
     ) -> None:
         super().__init__(task, middleware)
         self._pool = pool
-        options = {name: getattr(task.options, name) for name in CHILD_OPTIONS}
-        self._source: _Source = (_locate(task), options)
+        self._options = {name: getattr(task.options, name) for name in CHILD_OPTIONS}
+        self._location = _locate(task)
         if task.timeout_ms is not None:  # allow for startup; the pool enforces the exact limit
             self.policy = replace(
                 self.policy or JobPolicy(), timeout_ms=task.timeout_ms + START_TIMEOUT_S * 1_000
@@ -62,7 +63,8 @@ class ProcessRunner(Runner):
 
     async def outcome(self, job: HeldJob, values: Any) -> object:
         with self._entered(job):
-            return await self._pool.run(self._source, job.payload, self.task.timeout_ms)
+            source = (self._location, self._options, running_job())
+            return await self._pool.run(source, job.payload, self.task.timeout_ms)
         return DONE  # a middleware has suppressed the exception
 
 
@@ -158,7 +160,7 @@ class _Child:
 
     async def prepare(self, source: _Source) -> _Child:
         """Have the child import a task. If that fails, kill the child."""
-        location, options = source
+        location, options, job = source
         too_slow = ProcessDied(f"the task's process did not start within {START_TIMEOUT_S} s")
         # The lifespan does not run in the child, so the child needs the decimal context that it left.
         setup = [
@@ -167,6 +169,7 @@ class _Child:
             logging.root.level,
             options,
             encode_decimal_context(decimal.getcontext()),
+            job,
         ]
         reply = await self.ask(json.dumps(setup).encode(), START_TIMEOUT_S, too_slow)
         try:

@@ -244,6 +244,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("drain", "Admin.drain", [0, 0, 0], lambda _, admin: admin.drain()),
     ("obliterate", "Admin.obliterate", [b"0", 1, 0], lambda _, admin: admin.obliterate()),
     ("repair", "Admin.repair", [b"0", []], lambda _, admin: admin.repair()),
+    ("outcome", "Queue.result", [ID.encode(), b"completed", None, b""], lambda jobs, _: jobs.result(ID)),
     ("state", "Admin.state", b"lane", lambda _, admin: admin.state(ID)),
     (
         "preview",

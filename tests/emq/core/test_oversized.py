@@ -79,7 +79,9 @@ def test_an_app_names_the_setting_that_refused_a_call(server, options):
     @app.task
     def store(text: str) -> None: ...
 
-    handles = app.enqueue_many(store.using(**options).prepare(text) for text in ("a", LARGE.decode(), "c"))
+    with pytest.raises(emq.ServerRefused, match="proto-max-bulk-len") as raised:
+        app.enqueue_many(store.using(**options).prepare(text) for text in ("a", LARGE.decode(), "c"))
+    handles = raised.value.handles
     with pytest.raises(emq.ServerRefused, match=r"1,200,\d+ bytes.*proto-max-bulk-len"):
         store.using(**options).enqueue(LARGE.decode())
 

@@ -21,6 +21,7 @@ for _, key in ipairs(found[2]) do
     and (redis.call('HGET', key, 'state') == 'completed' or redis.call('HGET', key, 'state') == 'cancelled')
     and redis.call('HLEN', key) == 1 + redis.call('HEXISTS', key, 'result')
       + redis.call('HEXISTS', key, 'folded_into') + redis.call('HEXISTS', key, 'linger')
+      + redis.call('HEXISTS', key, 'task')
   local of_parent = string.find(key, ':dependencies$') or string.find(key, ':processed$')
     or string.find(key, ':unsuccessful$')
   if not remembered and not (of_parent and redis.call('PTTL', key) >= 0) then

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from emq.app.handles import SyncTaskHandle
+from emq.outbox.tracking import Tracker
+from emq.support.background import run_now
 from emq.sync import Producer
 from tests.emq.django.in_process import in_view
 
@@ -29,16 +30,18 @@ def ids(shop) -> list[str]:
 
 
 @pytest.fixture
-def handle_of(shop, valkey_url):
+def tracker_of(shop, valkey_url):
     with Producer(valkey_url) as producer:
-        yield lambda id: SyncTaskHandle(producer.queue(shop.queue), id, bytes)._following(shop.store)
+        yield lambda id: Tracker(producer.queue(shop.queue), id, "", shop.store, is_blocking=True)
 
 
-def test_cancel_deletes_only_the_row_of_its_job(shop, ids, handle_of):
-    in_view(handle_of(ids[1]).cancel)
+def test_cancel_deletes_only_the_row_of_its_job(shop, ids, tracker_of):
+    in_view(lambda: run_now(tracker_of(ids[1]).cancel()))
 
     assert [row.job_id for row in shop.rows()] == [ids[0]]
 
 
-def test_status_does_not_report_another_job(ids, handle_of):
-    assert [in_view(handle_of(id).status) for id in ids] == ["pending", "pending", "absent"]
+def test_status_does_not_report_another_job(ids, tracker_of):
+    statuses = in_view(lambda: [run_now(tracker_of(id).status()) for id in ids])
+
+    assert statuses == ["pending", "pending", "absent"]

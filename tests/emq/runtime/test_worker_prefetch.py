@@ -138,7 +138,7 @@ async def test_large_payloads_are_not_prefetched(jobs: emq.Queue, in_lanes: bool
 async def test_a_worker_with_one_slot_counts_an_outcome_before_it_claims_again(
     jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    complete_many, counted = emq.Lanes.complete_many, list[int]()
+    complete_many, counted = emq.Lanes._complete_many, list[int]()
 
     async def slowly(lanes: emq.Lanes, *arguments: Any) -> Any:
         await asyncio.sleep(0.05)  # as on a server that must load the script first
@@ -147,7 +147,7 @@ async def test_a_worker_with_one_slot_counts_an_outcome_before_it_claims_again(
     async def handle(job: emq.HeldJob) -> None:
         counted.append(worker.stats.completed)
 
-    monkeypatch.setattr(emq.Lanes, "complete_many", slowly)
+    monkeypatch.setattr(emq.Lanes, "_complete_many", slowly)
     await enqueued(jobs, 2)
     worker = emq.Worker(jobs, handle, options=emq.WorkerOptions(concurrency=1))
     await worker.run(until_empty=True)

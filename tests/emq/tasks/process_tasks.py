@@ -83,3 +83,8 @@ def own_options() -> tuple[bool, int | None]:
         each for each in gc.get_objects() if type(each) is TaskDefinition and each.function is own_options
     ]
     return task.options.strict, task.options.limit
+
+
+def wait_for(url: str, queue: str, id: str) -> None:
+    with emq.sync.Producer(url) as producer:
+        producer.queue(queue).result(id, within_s=1)

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
+import copy
 import json
+import re
 import threading
 from datetime import UTC, datetime, timedelta
 
@@ -13,7 +16,6 @@ from emq.scripts import script
 from emq.support.trace_context import read_carrier
 from emq.testing import held_job
 from tests.emq.core.makers import load_scripts
-from tests.support.log_events import records
 from tests.support.proxy import FaultProxy
 
 app = emq.App("redis://queue.example")  # the fixture redirects it
@@ -103,17 +105,58 @@ async def test_the_async_forms_return_async_handles(emq_worker):
     assert (await app.aenqueue_many([]), app.enqueue_many([])) == ([], [])
 
 
-def test_a_refused_call_fails_only_itself(emq_worker, caplog):
-    quote.queue.call(lambda queue: queue.conn.command("SET", emq.Keyspace("mail").pending, "not a set"))
-    refused_call = send.prepare("a@example.org")
+@pytest.mark.parametrize("is_async", [False, True])
+def test_a_batch_sends_what_it_can_and_then_raises_with_every_handle(emq_worker, is_async):
+    def enqueue_many(calls):
+        return asyncio.run(app.aenqueue_many(calls)) if is_async else app.enqueue_many(calls)
 
-    before, refused, after = app.enqueue_many([quote.prepare(1), refused_call, quote.prepare(2)])
+    def command(*words):
+        quote.queue.call(lambda queue: queue.conn.command(*words))
 
-    assert (before.refused, refused.refused.code, after.status()) == (None, "WRONGTYPE", "pending")
-    assert len(records(caplog, "emq.tasks.calls_refused")) == 1
-    for operation in (refused.result, refused_call.enqueue):
+    command("SET", emq.Keyspace("mail").pending, "not a set")
+    calls = [quote.prepare(1), send.prepare("a@example.org"), quote.prepare(2)]
+
+    with pytest.raises(emq.ServerRefused, match="1 of 3") as raised:
+        enqueue_many(calls)
+
+    handles = raised.value.handles
+    assert [(handle.id, type(handle)) for handle in handles] == [
+        (call.id, emq.TaskHandle if is_async else emq.SyncTaskHandle) for call in calls
+    ]
+    assert [handle.refused and handle.refused.code for handle in handles] == [None, "WRONGTYPE", None]
+    assert raised.value.code == copy.deepcopy(raised.value).code == "WRONGTYPE"  # copied as pickle would
+    assert quote.handle(calls[2].id).status() == "pending"
+    for operation in (
+        lambda: asyncio.run(handles[1].result()) if is_async else handles[1].result(),
+        calls[1].enqueue,
+    ):
         with pytest.raises(emq.ServerRefused):
             operation()
+
+    command("DEL", emq.Keyspace("mail").pending)
+    assert [handle.duplicate for handle in enqueue_many(calls)] == [True, False, True]
+
+
+def test_a_batch_that_fills_the_server_raises_and_can_be_finished_later(own_real_server):
+    own_app = emq.App(own_real_server.url)
+
+    @own_app.task
+    def store(text: str) -> None: ...
+
+    calls = [store.prepare("x" * 20_000) for _ in range(300)]
+    with own_app._producer:
+        store.enqueue("")
+        used = int(re.search(rb"used_memory:(\d+)", own_real_server.command("INFO", "memory"))[1])
+        own_real_server.command("CONFIG", "SET", "maxmemory", used + 3_000_000)
+        with pytest.raises(emq.ServerRefused) as raised:
+            own_app.enqueue_many(calls)
+        missing = [call for call, handle in zip(calls, raised.value.handles, strict=True) if handle.refused]
+        assert (raised.value.code, 0 < len(missing) < 300) == ("OOM", True)
+
+        own_real_server.command("CONFIG", "SET", "maxmemory", 0)
+
+        assert not any(handle.duplicate for handle in own_app.enqueue_many(missing))
+        assert store.queue.counts().pending == 301
 
 
 def test_each_step_of_a_flow_keeps_its_queue_and_lane_and_the_parent_reads_decoded_results(emq_worker):
