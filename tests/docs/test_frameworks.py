@@ -17,6 +17,7 @@ from shop import database, send_receipt, web
 
 async def main():
     client = httpx.AsyncClient(transport=httpx.ASGITransport(web), base_url="http://test")
+    client.headers["Authorization"] = "Bearer secret"
     async with database(), client:
         replies = [await client.post("/orders?email=ada@example.org") for _ in range(50)]
         for reply in replies:
