@@ -24,8 +24,6 @@ from .job_parameters import job_class, require_usable_job
 from .standard_types import Parameters
 from .sync_job import SyncJob
 
-PAYLOAD_PREFIX = TASK_PREFIX
-
 _raw_decode = json.JSONDecoder().raw_decode
 
 
@@ -38,7 +36,7 @@ def parse_payload(payload: bytes) -> tuple[str, dict[str, object], Any]:
     try:
         # Try `raw_decode` first, because `json.loads` spends half its time on detecting the encoding and skipping
         # whitespace.
-        call, end = _raw_decode(text := payload.decode()) if payload.startswith(PAYLOAD_PREFIX) else (None, 0)
+        call, end = _raw_decode(text := payload.decode()) if payload.startswith(TASK_PREFIX) else (None, 0)
         if call is None or end != len(text):
             call = json.loads(without_envelope(payload))
         name, arguments = call["task"], call["arguments"]

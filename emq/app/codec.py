@@ -69,7 +69,9 @@ class Codec:
                     f"{subject} has the unsupported type {annotation!r:.80}: {row_advice(annotation) or error}"
                 ) from error
         self._is_json = self._dump is None and _is_json(annotation)
-        self._scalar_types = _scalar_types(annotation) if self._is_json else frozenset()
+        members = get_args(annotation) if get_origin(annotation) in (Union, UnionType) else (annotation,)
+        accepted = SCALAR_TYPES if annotation in (Any, object) else members
+        self._scalar_types = SCALAR_TYPES.intersection(accepted if self._is_json else ())
 
     def _choose_reader(self) -> Reader:
         try:
@@ -135,9 +137,7 @@ class Codec:
         if all_details is not None and may_have_details and (details := details_of(value)):
             all_details[self._parameter or ""] = details
         try:
-            arrived = self._sender_reader(
-                mark_zones(json.loads(text), self.reader, None if self._dump else details)
-            )
+            arrived = self._sender_reader(mark_zones(json.loads(text), self.reader, details))
         except Exception as error:
             reraise_if_interrupt(error)
             raise ValueError(f"{error}; {_CURE}") from None
@@ -196,12 +196,3 @@ def _is_json(annotation: Any) -> bool:
     """Return whether values of this type are decoded to JSON's own types, for which ``==`` is enough."""
     origin = get_origin(annotation) or annotation
     return origin in (Any, object, Union, UnionType, *JSON_TYPES) and all(map(_is_json, get_args(annotation)))
-
-
-def _scalar_types(annotation: Any) -> frozenset[type]:
-    """Return the JSON scalar types that an annotation of JSON's own types accepts without converting them."""
-    if annotation is Any or annotation is object:
-        return SCALAR_TYPES
-    return SCALAR_TYPES.intersection(
-        get_args(annotation) if get_origin(annotation) in (Union, UnionType) else (annotation,)
-    )

@@ -19,7 +19,6 @@ from .job import HeldJob
 from .job_parameters import job_class, require_usable_job
 from .options import TaskOptions
 from .returns import Returns
-from .standard_types import Parameters
 
 CallParams = ParamSpec("CallParams")
 EnqueueParams = ParamSpec("EnqueueParams")
@@ -107,11 +106,6 @@ class TaskDefinition(Generic[CallParams, EnqueueParams, R]):
         """
         value: R = self.returns.decode(stored)
         return value
-
-    @property
-    def parameters(self) -> Parameters:
-        """The parameters that a caller passes, with their decoders."""
-        return self.arguments.parameters
 
     # `arguments` and `returns` are built on first use, because an annotation may name a class that is defined later.
 

@@ -13,7 +13,7 @@ from datetime import datetime
 from typing import Any
 from zoneinfo import ZoneInfo
 
-from .standard_types import SCALAR_TYPES, Reader, ZonedText, in_zone
+from .standard_types import ANY_READER, SCALAR_TYPES, Reader, ZonedText, in_zone
 
 
 def is_model(value: object) -> bool:
@@ -38,7 +38,8 @@ def mark_zones(json_value: Any, reader: Reader, details: Any) -> Any:
     """Attach zones to the text that ``reader`` will decode as datetimes, so that constructors receive them."""
     if type(details) is type(json_value) is str and ZonedText in reader.json_types:
         return ZonedText(json_value, details)
-    if type(details) is dict and type(json_value) in {list, dict}.intersection(reader.json_types):
+    is_container = type(json_value) in (list, dict) and type(json_value) in reader.json_types
+    if type(details) is dict and is_container and reader is not ANY_READER:
         for key, part in _parts(json_value).items():
             if _name(key) in details:
                 json_value[key] = mark_zones(part, reader.part(key), details[_name(key)])

@@ -183,7 +183,7 @@ class _Scope(NamedTuple):
 
 def reader(
     annotation: Any,
-    constructor_of: Callable[[Any], Callable[..., object]] = lambda kind: kind,
+    constructor_of: Callable[[Any], Callable[..., object]],
     validator_of: Callable[[Any], Callable[[object], object] | None] = lambda _: None,
     *,
     lazy: bool = False,
@@ -234,13 +234,11 @@ def _reader(annotation: Any, scope: _Scope) -> Reader:
             lambda name: key if name is KEYS else item,
         )
     if isinstance(annotation, type) and (is_dataclass(annotation) or typing.is_typeddict(annotation)):
-        return (_lazy_record_reader if scope.records is None else _record_reader)(annotation, scope)
+        if scope.records is not None:
+            return _record_reader(annotation, scope)
+        record = cache(lambda: _record_reader(annotation, scope))
+        return Reader([dict], lambda members: record().read(members), lambda name: record().part(name))
     raise UnsupportedType(f"{annotation!r:.80} has no built-in JSON form")
-
-
-def _lazy_record_reader(kind: Any, scope: _Scope) -> Reader:
-    record = cache(lambda: _record_reader(kind, scope))
-    return Reader([dict], lambda json_object: record().read(json_object), lambda name: record().part(name))
 
 
 def _record_reader(kind: Any, scope: _Scope) -> Reader:

@@ -116,7 +116,7 @@ def _describe(tasks: Sequence[AppTask[..., ..., Any]]) -> Workload:
 
 def _check_periodic(task: AppTask[..., ..., Any]) -> None:
     """Raise ``MalformedArgument`` unless a scheduled run does what a direct call without arguments does."""
-    if required := task.parameters.required:
+    if required := task.arguments.parameters.required:
         raise MalformedArgument(
             f"task {task.name} has a schedule, so its parameter {min(required)} needs a default"
         )

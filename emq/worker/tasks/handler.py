@@ -6,7 +6,7 @@ import logging
 from collections.abc import Iterable
 from datetime import timedelta
 
-from ...app.arguments import PAYLOAD_PREFIX, parse_payload
+from ...app.arguments import parse_payload
 from ...app.job import HeldJob
 from ...app.returns import RefusedResult
 from ...outbox.rows import KEPT_ID_MS
@@ -14,6 +14,7 @@ from ...queue.dead_letter_log import task_name
 from ...queue.running_job import current_job
 from ...queue.settling import MIN_KEPT_ID_MS
 from ...results import WAIT_FOR_WORKER, Again, Claim, Dead, Unrunnable
+from ...support.trace_context import TASK_PREFIX
 from ..options import JobPolicy
 from ..slots import current_claim
 from ..workload import Workload
@@ -41,9 +42,7 @@ class TaskHandler:
     ) -> None:
         self.runners: dict[str, Runner] = {runner.task.name: runner for runner in runners}
         self._by_prefix = {
-            PAYLOAD_PREFIX + name.encode(): runner
-            for name, runner in self.runners.items()
-            if "\\" not in name
+            TASK_PREFIX + name.encode(): runner for name, runner in self.runners.items() if "\\" not in name
         }
         self._workload = workload
         self._wait_ms = wait_ms
@@ -112,7 +111,7 @@ class TaskHandler:
 
     def _runner_for(self, payload: bytes) -> Runner | None:
         """Find the runner of a job, usually without parsing its payload."""
-        prefix = payload[: payload.find(b'"', len(PAYLOAD_PREFIX))]
+        prefix = payload[: payload.find(b'"', len(TASK_PREFIX))]
         try:
             return self._by_prefix.get(prefix) or self.find(parse_payload(payload)[0])
         except Dead:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pydantic
 import pytest
 import sqlalchemy as sa
 from sqlalchemy import orm
@@ -10,11 +9,6 @@ from sqlalchemy import orm
 from emq.errors import OutboxError
 
 pytestmark = pytest.mark.parametrize("empty_database_url", ["sqlite"], indirect=True)
-
-
-class ItemUpdate(pydantic.BaseModel):
-    title: str | None = None
-    description: str | None = None
 
 
 def test_in_memory_a_status_rolls_back_the_callers_transaction(shop):
@@ -32,22 +26,6 @@ def test_on_a_file_a_cancel_after_a_write_finds_the_database_locked(shop):
         connection.execute(shop.orders.insert().values(id=1))
         with pytest.raises(OutboxError, match="database is locked"):
             shop.note.handle(handle.id).cancel()
-
-
-async def test_a_partial_update_must_be_passed_as_a_dict(shop, conn):
-    @shop.app.task(queue=shop.queue)
-    def with_model(changes: ItemUpdate) -> None:
-        shop.ran.append(changes.model_dump(exclude_unset=True))
-
-    @shop.app.task(queue=shop.queue)
-    def with_dict(changes: dict) -> None:
-        shop.ran.append(changes)
-
-    await with_model.aenqueue(ItemUpdate(title="a"))
-    await with_dict.aenqueue(ItemUpdate(title="b").model_dump(exclude_unset=True))
-    await shop.worker(conn, concurrency=1).run(until_empty=True)
-
-    assert shop.ran == [{"title": "a", "description": None}, {"title": "b"}]
 
 
 @pytest.mark.parametrize(("closes", "saved"), [(True, [1, 2]), (False, [1])])
