@@ -19,7 +19,7 @@ If that module is ``letters``, ``emq work letters:app`` runs the job. Start with
 - Define tasks: `emq.App`, `emq.HeldJob`, `emq.SyncJob`
 - Control retries: `emq.Again`, `emq.Later`, `emq.Dead`, `emq.exponential`
 - Wait for a job, or cancel it: `emq.Died`, `emq.Cancelled`, `emq.Gone`, `emq.WrongState`
-- Handle errors: `emq.EmqError`, `emq.NotSent`, `emq.Uncertain`
+- Handle errors: `emq.EmqError`, `emq.NotSent`, `emq.Uncertain`, `emq.ServerRefused`
 - Share workers fairly: `emq.group`
 - Find the age of a job: `emq.parse`
 
@@ -131,6 +131,7 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "EmqError",
     "NotSent",
     "Uncertain",
+    "ServerRefused",
     "group",
     "parse",
     # Advanced
@@ -185,7 +186,6 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "Requeued",
     "Result",
     "Script",
-    "ServerRefused",
     "Settlement",
     "Stale",
     "State",
