@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import partial
 from types import SimpleNamespace
 from typing import Annotated, Any, get_origin, get_type_hints
+
+from ..support.signatures import signature
+
+UNRESOLVED = object()
 
 
 def resolve(annotation: object, function: Callable[..., object]) -> Any:
@@ -27,3 +31,12 @@ def resolve(annotation: object, function: Callable[..., object]) -> Any:
     if get_origin(hint) is Annotated and getattr(hint.__origin__, "__module__", "").startswith("emq."):
         return hint.__origin__
     return hint
+
+
+def resolve_parameters(function: Callable[..., object]) -> Iterator[inspect.Parameter]:
+    """Yield the parameters with their resolved annotations. One that names something undefined is `UNRESOLVED`."""
+    for parameter in signature(function).parameters.values():
+        try:
+            yield parameter.replace(annotation=resolve(parameter.annotation, function))
+        except Exception:  # the name may be defined later, and otherwise the first call reports the error
+            yield parameter.replace(annotation=UNRESOLVED)

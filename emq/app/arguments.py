@@ -18,11 +18,10 @@ from ..support.signatures import signature
 from ..support.trace_context import TASK_PREFIX, without_envelope
 from .annotations import resolve
 from .celery_hints import MISPLACED_OPTIONS, advice_for
-from .codec import Codec, dumps
+from .codec import Codec
 from .job import HeldJob
-from .job_parameters import job_class, require_usable_job
-from .standard_types import Parameters
-from .sync_job import SyncJob
+from .standard_types import Parameters, dumps
+from .sync_job import SyncJob, job_class, require_usable_job
 
 _raw_decode = json.JSONDecoder().raw_decode
 

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from dataclasses import is_dataclass
 from functools import cached_property
 from importlib.util import find_spec
+from inspect import formatannotation
 from json.encoder import encode_basestring
 from types import UnionType
 from typing import Any, Union, get_args, get_origin
@@ -18,13 +19,8 @@ from ..support.interrupts import reraise_if_interrupt
 from .conversions import Conversions, describe_change, equal
 from .details import details_of, mark_zones, restore
 from .orm_rows import row_advice
-from .standard_types import JSON_TYPES, SCALAR_TYPES, Reader, UnsupportedType, reader, to_json
+from .standard_types import JSON_TYPES, SCALAR_TYPES, Reader, UnsupportedType, dumps, reader
 
-dumps: Callable[[object], str] = json.JSONEncoder(
-    default=to_json, ensure_ascii=False, allow_nan=False, separators=(",", ":")
-).encode
-
-_CURE = "pass a value of the annotated type, or change the annotation"
 _CONSTANTS: dict[object, str] = {None: "null", True: "true", False: "false"}
 _find_surrogate = re.compile("[\ud800-\udfff]").search
 _find_offset = re.compile(r'T\d\d:\d\d:[\d.]+[+-][\d:]+"').search
@@ -140,16 +136,17 @@ class Codec:
             arrived = self._sender_reader(mark_zones(json.loads(text), self.reader, details))
         except Exception as error:
             reraise_if_interrupt(error)
-            raise ValueError(f"{error}; {_CURE}") from None
+            cure = f"pass a value of the annotated type, {formatannotation(self._annotation):.80}"
+            raise ValueError(f"{error}; {cure}, or change the annotation") from None
         if (self._is_json and value == arrived) or equal(value, arrived, exact=self._parameter is not None):
             return text
         change = describe_change(value, arrived)
         if self._dump:  # a custom serializer can lose data in any way, as that of `SecretStr` does
             raise ValueError(
-                f"{change}; pass exactly the annotated types, without fields that are secret, excluded or changed "
-                "by a validator"
+                f"{change}; pass exactly the annotated types, make a union's members distinguishable, and leave "
+                "out what is secret, private, excluded or changed by a validator"
             )
-        Conversions(_round_trip, allows_tuples=self._parameter is None).check(value, arrived, self.reader)
+        Conversions(is_argument=self._parameter is not None).check(value, arrived, self.reader)
         if self._strict:
             raise ValueError(
                 f"{change}, and strict=True refuses conversions; pass exactly the annotated types"
@@ -164,14 +161,10 @@ def _to_text(value: object) -> str:
         raise ValueError("it is nested too deeply; flatten it") from None
     except ValueError as error:
         problem = str(error).partition(":")[0]  # the rest quotes a number
-        raise ValueError(f"JSON cannot hold it ({problem}); pass it as text") from None
+        raise ValueError(f"JSON cannot hold it ({problem}); pass it as text, annotated as str") from None
     if not text.isascii() and _find_surrogate(text):
         raise ValueError("its text has a lone surrogate, which is not valid Unicode; pass it as bytes")
     return text
-
-
-def _round_trip(value: object, part: Reader) -> object:
-    return part(mark_zones(json.loads(dumps(value)), part, details_of(value)))
 
 
 def _constructor_of(kind: Any) -> Any:

@@ -5,21 +5,22 @@ Messages name types but never values, because an application may log them.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import json
+from collections import deque
 from dataclasses import dataclass, fields, is_dataclass
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum
 from itertools import repeat
-from typing import Any
+from typing import Any, cast
 from uuid import UUID
 
-from .details import is_model
-from .standard_types import ANY_READER, KEYS, DecodedSequence, Reader, to_json
+from .details import details_of, is_model, mark_zones
+from .standard_types import ANY_READER, KEYS, DecodedSequence, Reader, dumps, to_json
 
 REPEATED_FIELD = "a form has several values for one field, and only one would arrive; pass dict(form.lists())"
 
-_PLAIN_TYPES = frozenset([str, int, float, bytes, date, timedelta, UUID])
+_PLAIN_TYPES = frozenset([str, int, float, bytes, date, timedelta, Decimal, UUID])
 """Common types for which ``==`` is enough."""
 
 
@@ -32,31 +33,25 @@ def equal(sent: Any, arrived: Any, exact: bool = True) -> bool:
     Args:
         exact: also reject an equal value that has another meaning, such as a member of another ``IntEnum``.
     """
-    if sent is arrived or (
-        type(sent) is type(arrived) is Decimal and str(sent) == str(arrived)
-    ):  # NaN != NaN
+    if sent is arrived:
         return True
     if (kind := type(arrived)) is type(sent) and kind in _PLAIN_TYPES:
-        return bool(sent == arrived)
-    if kind in (list, tuple, DecodedSequence):
-        is_aligned = isinstance(sent, (list, tuple) if kind is DecodedSequence else kind)
-        return is_aligned and len(sent) == len(arrived) and all(map(equal, sent, arrived, repeat(exact)))
-    if kind is dict:
-        if (
-            not isinstance(sent, dict)
-            or sent.keys() != arrived.keys()
-            or (exact and has_repeated_field(sent))
-        ):
-            return False
-        return all(equal(sent[key], value, exact) for key, value in arrived.items())
+        return bool((kind is Decimal and str(sent) == str(arrived)) or sent == arrived)  # NaN != NaN
+    if isinstance(arrived, Enum) and isinstance(sent, Enum) and exact:
+        return _is_same_class(sent, arrived) and (sent.name or sent.value) == (arrived.name or arrived.value)
+    is_alike = isinstance(sent, (list, tuple) if kind is DecodedSequence else kind)
+    if is_alike and isinstance(arrived, list | tuple | deque):
+        return len(sent) == len(arrived) and all(map(equal, sent, arrived, repeat(exact)))
+    if is_alike and isinstance(arrived, dict):
+        is_aligned = sent.keys() == arrived.keys() and not (exact and has_repeated_field(sent))
+        return is_aligned and all(equal(sent[key], value, exact) for key, value in arrived.items())
     if kind is type(sent) and is_model(sent):
         return _equal_models(sent, arrived, exact)
     if kind is datetime and isinstance(sent, datetime) and sent.tzinfo and arrived.tzinfo:
         return not sent - arrived
-    if isinstance(sent, Enum) and isinstance(arrived, Enum) and exact:
-        return _is_same_class(sent, arrived) and (sent.name or sent.value) == (arrived.name or arrived.value)
     if is_dataclass(kind) and is_dataclass(sent) and (exact or kind is type(sent)):
         names = [field.name for field in fields(kind) if field.init or field.compare]
+        names += _other_attributes(sent) if exact else ()
         return _is_same_class(sent, arrived) and all(
             equal(getattr(sent, name, None), getattr(arrived, name, None), exact) for name in names
         )
@@ -78,13 +73,28 @@ def _equal_models(sent: Any, arrived: Any, exact: bool) -> bool:
     )
 
 
+def _other_attributes(instance: Any) -> list[str]:
+    """Return a dataclass's public attributes that are not fields and hold data, unlike a lock or a cache."""
+    return [
+        name
+        for name, value in getattr(instance, "__dict__", {}).items()
+        if not (
+            name in instance.__dataclass_fields__ or name.startswith("_") or hasattr(type(instance), name)
+        )
+        and (cast(object, type(value).__eq__) is not object.__eq__ or isinstance(value, Enum))
+    ]
+
+
 def has_repeated_field(mapping: Any) -> bool:
     """Return whether a mapping is a web framework's form, in which one key has several values."""
     return hasattr(mapping, "getlist") and any(len(mapping.getlist(key)) > 1 for key in mapping)
 
 
 def describe_change(sent: object, arrived: object) -> str:
-    """Name the types of two values that differ."""
+    """Name the types of two values that differ, or those of the first field in which two models do."""
+    for name, value in vars(arrived).items() if type(sent) is type(arrived) and is_model(sent) else ():
+        if not equal(vars(sent).get(name), value):
+            return f"in {name}, {describe_change(vars(sent).get(name), value)}"
     sent_type, arrived_type = type(sent).__name__, type(arrived).__name__
     return f"{sent_type} would arrive as {'a different ' * (sent_type == arrived_type)}{arrived_type}"
 
@@ -97,22 +107,16 @@ def _is_same_class(one: object, other: object) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Conversions:
-    """The ways in which a value may differ from what was sent.
+    """The ways in which a value may differ from what was sent. A result may differ in more ways than an argument."""
 
-    Attributes:
-        round_trip: returns what a reader makes of a value's JSON form.
-        allows_tuples: whether a tuple may arrive as a list although no annotation asks for that.
-    """
-
-    round_trip: Callable[[Any, Reader], Any]
-    allows_tuples: bool
+    is_argument: bool
 
     def check(self, sent: Any, arrived: Any, reader: Reader) -> None:
         """Raise ``ValueError`` unless ``arrived``, which ``reader`` decoded, is ``sent`` or an allowed conversion."""
         if equal(sent, arrived):
             return
         change = describe_change(sent, arrived)
-        is_json = isinstance(sent, list | dict) or (self.allows_tuples and isinstance(sent, tuple))
+        is_json = isinstance(sent, list | dict) or (isinstance(sent, tuple) and not self.is_argument)
         if reader is ANY_READER and not is_json:
             raise ValueError(f"{change}; annotate its type, or convert it to a JSON type first")
         if isinstance(sent, Enum) and (isinstance(arrived, Enum) or isinstance(sent, reader.enums)):
@@ -136,7 +140,7 @@ class Conversions:
             for index, item in enumerate(sent):
                 part = reader.part(index)
                 is_ordered = isinstance(arrived, list | tuple)
-                self.check(item, arrived[index] if is_ordered else self.round_trip(item, part), part)
+                self.check(item, arrived[index] if is_ordered else _round_trip(item, part), part)
         elif isinstance(sent, time) and sent.tzinfo and sent.utcoffset() is None:
             raise ValueError(
                 "a time would arrive without its zone; pass a datetime, or the zone's name beside it"
@@ -151,7 +155,7 @@ class Conversions:
         if not isinstance(
             arrived, dict
         ):  # the sender has not run the constructor, which may therefore change fields
-            arrived = {name: self.round_trip(value, reader.part(name)) for name, value in sent.items()}
+            arrived = {name: _round_trip(value, reader.part(name)) for name, value in sent.items()}
         if len(sent) != len(arrived):
             raise ValueError("two keys of a dict are the same in JSON, such as 1 and '1'; use str keys")
         for (key, value), (name, arrived_value) in zip(sent.items(), arrived.items(), strict=True):
@@ -160,6 +164,9 @@ class Conversions:
             self.check(value, arrived_value, reader.part(name))
 
     def _check_fields(self, sent: Any, arrived: Any, reader: Reader) -> None:
+        for name in _other_attributes(sent) if self.is_argument else ():
+            if not equal(getattr(sent, name), getattr(arrived, name, None)):
+                raise ValueError(f"{type(sent).__name__}.{name} would not arrive; declare it as a field")
         for field in fields(sent):
             name, subject = field.name, f"{type(sent).__name__}.{field.name}"
             sent_value, arrived_value = getattr(sent, name, None), getattr(arrived, name, None)
@@ -171,8 +178,8 @@ class Conversions:
                     "remove init=False, or add compare=False if its value does not matter"
                 )
             # Compare JSON forms too, because the constructor may set the fields of its parts that are not sent.
-            forms = (self.round_trip(sent_value, reader.part(name)), arrived_value)
-            if not (equal(*forms) or equal(*(self.round_trip(form, ANY_READER) for form in forms))):
+            given = _round_trip(sent_value, reader.part(name))
+            if not equal(given, arrived_value) and dumps(given) != dumps(arrived_value):
                 raise ValueError(
                     f"{subject} would arrive with another value, because __post_init__ and validators run again; "
                     "make them safe to repeat"
@@ -181,3 +188,7 @@ class Conversions:
                 self.check(sent_value, arrived_value, reader.part(name))
             except ValueError as error:
                 raise ValueError(f"in {subject}, {error}") from None
+
+
+def _round_trip(value: object, part: Reader) -> object:
+    return part(mark_zones(json.loads(dumps(value)), part, details_of(value)))

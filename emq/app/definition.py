@@ -16,9 +16,9 @@ from ..support.signatures import signature
 from ..support.trace_context import with_trace
 from .arguments import Arguments
 from .job import HeldJob
-from .job_parameters import job_class, require_usable_job
 from .options import TaskOptions
 from .returns import Returns
+from .sync_job import job_class, require_usable_job
 
 CallParams = ParamSpec("CallParams")
 EnqueueParams = ParamSpec("EnqueueParams")

@@ -7,15 +7,13 @@ from inspect import Parameter
 from typing import TYPE_CHECKING, Any
 
 from ..errors import MalformedArgument
-from ..support.signatures import signature
-from .annotations import resolve
+from .annotations import UNRESOLVED, resolve_parameters
 from .job import HeldJob
 from .sync_job import SyncJob
 
 if TYPE_CHECKING:
     from .definition import TaskDefinition
 
-_UNRESOLVED = object()
 _VARIADIC = (Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD)
 
 
@@ -42,7 +40,7 @@ def _mismatch(name: str, given: Parameter | None, taken: Parameter | None) -> st
         return f"it also requires {name}" if is_required else None
     if given.kind is not taken.kind and (given.kind in _VARIADIC or taken.kind in _VARIADIC):
         return f"it has {taken} instead of {given}"
-    if _UNRESOLVED not in (given.annotation, taken.annotation) and given.annotation != taken.annotation:
+    if UNRESOLVED not in (given.annotation, taken.annotation) and given.annotation != taken.annotation:
         return f"it has {taken} instead of {given}"
     if given.default is not Parameter.empty and given.default != taken.default:
         return f"its {name} does not have the default {given.default!r:.60}"
@@ -50,13 +48,7 @@ def _mismatch(name: str, given: Parameter | None, taken: Parameter | None) -> st
 
 
 def _parameters(function: Callable[..., object]) -> dict[str, Parameter]:
-    """Return the parameters that a caller passes. An annotation may name a class that is defined later."""
-    parameters = {}
-    for name, parameter in signature(function).parameters.items():
-        try:
-            hint = resolve(parameter.annotation, function)
-        except NameError:
-            hint = _UNRESOLVED
-        if hint is not HeldJob and hint is not SyncJob:
-            parameters[name] = parameter.replace(annotation=hint)
-    return parameters
+    """Return the parameters that a caller passes."""
+    return {
+        each.name: each for each in resolve_parameters(function) if each.annotation not in (HeldJob, SyncJob)
+    }

@@ -128,8 +128,13 @@ def to_json(value: object) -> object:
             return list(value)
         case _ if is_dataclass(value) and not isinstance(value, type):
             return {field.name: getattr(value, field.name) for field in fields(value) if field.init}
-    cure = "annotate its exact type, or send a value that JSON can hold"
+    cure = "annotate its exact type, or convert it to a dict, a list, text or bytes"
     raise TypeError(row_advice(type(value)) or f"{type(value).__name__} cannot be serialized here; {cure}")
+
+
+dumps: Callable[[object], str] = json.JSONEncoder(
+    default=to_json, ensure_ascii=False, allow_nan=False, separators=(",", ":")
+).encode
 
 
 def _text_reader(name: str, parse: Callable[[str], object], *other_types: type) -> Reader:

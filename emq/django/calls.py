@@ -13,9 +13,9 @@ from typing import Any, NamedTuple
 
 from django.db.models import QuerySet
 
-from ..app.codec import dumps
 from ..app.conversions import REPEATED_FIELD, has_repeated_field
 from ..app.orm_rows import row_advice
+from ..app.standard_types import dumps
 from ..errors import MalformedArgument, MalformedQueue
 from ..ids import is_valid
 from ..keys import require_queue_name
@@ -58,11 +58,12 @@ def as_sent(
             raise MalformedArgument(f"argument {name!r} of task {path}: {REPEATED_FIELD}")
     try:
         sent_args, sent_kwargs = as_stored([args, kwargs])
-    except TypeError as error:
+    except (TypeError, ValueError) as error:
+        kind = TypeError if isinstance(error, TypeError) else ValueError
         advice = (
             _model_advice([args, kwargs]) or "pass only JSON values, such as a string for a UUID or a date"
         )
-        raise TypeError(f"invalid arguments for task {path}: {error}; {advice}") from None
+        raise kind(f"invalid arguments for task {path}: {error}; {advice}") from None
     return sent_args, sent_kwargs
 
 

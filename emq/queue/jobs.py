@@ -159,8 +159,9 @@ class Queue(Enqueueing):
                 # automatically, because a later enqueue may have replaced its payload by now.
                 if reply == 0 and (folded_into := await self._conn.command("HGET", k.job(id), "folded_into")):
                     raise Gone(f"debouncing passed its payload to {folded_into.decode()}; cancel that job")
+                other_task = f", or it is not a call of task {task}" if task else ""
                 raise Gone(
-                    f"queue {k.queue} has no such job, or it was completed; "
+                    f"queue {k.queue} has no such job, or it was completed{other_task}; "
                     "a job in an outbox is unknown until it is sent"
                 )
         await self.events.publish("cancelled", id)

@@ -3,20 +3,22 @@
 import asyncio
 import json
 import random
+import threading
 import traceback
-from collections import Counter, OrderedDict
+from collections import Counter, OrderedDict, deque
 from dataclasses import dataclass, field, fields, is_dataclass, make_dataclass
 from datetime import UTC, date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from enum import Enum, IntEnum, StrEnum
+from functools import cached_property
 from pathlib import Path
 from typing import Annotated, Any, Literal, NamedTuple, NotRequired, TypedDict
-from uuid import UUID
+from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
 
 import pytest
 from django.utils.datastructures import MultiValueDict
-from pydantic import BaseModel, Field, PositiveInt, SecretStr, StringConstraints
+from pydantic import BaseModel, Field, PlainSerializer, PositiveInt, SecretStr, StringConstraints
 from werkzeug.datastructures import MultiDict
 
 import emq
@@ -26,6 +28,7 @@ from tests.support.releases import OLD, import_emq, require
 
 BERLIN, PARIS = ZoneInfo("Europe/Berlin"), ZoneInfo("Europe/Paris")
 BEFORE_SUMMER = datetime(2027, 3, 27, 9, tzinfo=BERLIN)
+REPEATED_HOUR = datetime(2027, 10, 31, 2, 30, tzinfo=BERLIN, fold=1)
 SECRET, SECRET_NUMBER = "hunter2", 48151623
 
 
@@ -50,6 +53,26 @@ class Stay:
 
     def __post_init__(self):
         self.end = self.start + timedelta(days=1)
+
+
+@dataclass
+class Event:
+    kind: str
+
+    def __post_init__(self):
+        self.id = uuid4()
+
+
+@dataclass
+class Report:
+    title: str
+
+    def __post_init__(self):
+        self.slug, self.lock, self._cache = self.title.lower(), threading.Lock(), uuid4()
+
+    @cached_property
+    def length(self):
+        return len(self.title)
 
 
 class Item(BaseModel):
@@ -86,6 +109,8 @@ Colour = StrEnum("Colour", ["RED"])
 Vat = Enum("Vat", {"FULL": Decimal("0.20")})
 Twin = Enum("Twin", {"TEXT": "1", "NUMBER": Decimal(1)})
 ALARM = Alarm(label="up", at=time(9, tzinfo=BERLIN))
+REPORT = Report("Sales")
+assert REPORT.length
 FORM = [("tag", SECRET), ("tag", "b"), ("page", "1")]
 
 UNCHANGED = [
@@ -102,8 +127,12 @@ UNCHANGED = [
     (Annotated[str, StringConstraints(to_lower=True)], "Ada"),
     (datetime, BEFORE_SUMMER),
     (datetime, BEFORE_SUMMER.replace(tzinfo=None)),
-    (datetime, datetime(2027, 10, 31, 2, 30, tzinfo=BERLIN, fold=1)),  # this hour happens twice
-    (datetime, datetime(2027, 3, 28, 2, 30, tzinfo=BERLIN)),  # this one is skipped
+    (datetime, REPEATED_HOUR),
+    (Slot, Slot(REPEATED_HOUR)),
+    (deque[datetime], deque([REPEATED_HOUR])),
+    (OrderedDict[str, datetime], OrderedDict(at=REPEATED_HOUR)),
+    (Report, REPORT),
+    (datetime, datetime(2027, 3, 28, 2, 30, tzinfo=BERLIN)),  # this hour is skipped
     (
         list[datetime],
         [BEFORE_SUMMER.astimezone(zone) for zone in (PARIS, timezone(timedelta(hours=1)), BERLIN)],
@@ -140,6 +169,7 @@ CONVERTED = [
 REFUSED = [
     (Payment, Refund(SECRET_NUMBER), "the annotated class", Payment, Payment(1)),
     (Payment, Tip(SECRET_NUMBER), "change the annotation", Tip, Tip(1)),
+    (Event, Event(SECRET), "declare it as a field", Payment, Payment(1)),
     (Role, Plan.FREE, "a member of the annotated enum", Role, Role.ADMIN),
     (Level, Day.MONDAY, "as Day alone", Day, Day.MONDAY),
     (set[Level], {Day.MONDAY}, "as Day alone", set[Day], {Day.MONDAY}),
@@ -337,6 +367,20 @@ def test_a_datetime_keeps_its_instant_if_the_worker_has_other_rules_for_the_zone
     assert (arrived, arrived.tzinfo.key) == (BEFORE_SUMMER, "Asia/Tokyo")
 
 
+def test_a_number_for_a_decimal_is_refused_by_naming_the_annotation():
+    with pytest.raises(MalformedArgument, match=r"annotated type, decimal\.Decimal"):
+        echo(Decimal).payload(0)
+
+
+def test_a_decimal_that_a_serializer_writes_in_another_form_is_still_equal():
+    class Price(BaseModel):
+        amount: Annotated[Decimal, PlainSerializer(lambda amount: f"{amount:.2f}")]
+
+    task = echo(Price)
+
+    assert decode(task, task.payload(Price(amount=Decimal(5)))).amount == 5
+
+
 def test_constraints_apply_in_a_typed_dict_and_to_a_list_of_them():
     class Line(TypedDict):
         count: NotRequired[PositiveInt]
@@ -350,10 +394,10 @@ def test_constraints_apply_in_a_typed_dict_and_to_a_list_of_them():
 
 
 def test_a_model_that_would_change_is_refused_without_its_value():
-    with pytest.raises(MalformedArgument, match="secret") as refusal:
+    with pytest.raises(MalformedArgument, match=r"password.*secret") as refusal:
         echo(Login).payload(Login(password=SECRET))
     assert SECRET not in str(refusal.value)
-    with pytest.raises(MalformedArgument, match="a different Alarm"):
+    with pytest.raises(MalformedArgument, match="in at, time would arrive as a different time"):
         echo(Alarm).payload(ALARM)
 
 
