@@ -228,7 +228,7 @@ class Scenes:
         await self._module("monitoring.previews").Previews(queue).values(k.job(later), "hash", ["payload"])
         await self._module("queue.search").Search(queue).labels([later])
         await self._module("worker.upkeep.permissions").refused_commands(queue)
-        await self._module("nodes").NodeKeeper(conn.run).keep()
+        await self._module("connection.nodes").NodeKeeper(conn.run).keep()
         await admin.state(later)
         await admin.counts()
         for id in (later, delayed.id, parent, lonely):

@@ -309,7 +309,7 @@ async def test_the_previous_release_reads_a_heartbeat_that_names_a_failing_step(
     command = [sys.executable, "-m", "emq", "queues", "--url", stage.server.url]
     done = await asyncio.to_thread(subprocess.run, command, cwd=OLD.root, capture_output=True, text=True)
 
-    assert "1 worker finished 0 jobs" in done.stdout, done.stderr
+    assert "1 worker ran 0 jobs" in done.stdout, done.stderr
 
 
 async def test_a_job_for_a_time_in_the_past_is_late_only_since_its_creation(jobs: emq.Queue):
