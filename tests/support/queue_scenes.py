@@ -227,6 +227,7 @@ class Scenes:
         await self._module("monitoring.facts").read_backlog(queue)
         await self._module("monitoring.previews").Previews(queue).values(k.job(later), "hash", ["payload"])
         await self._module("queue.search").Search(queue).labels([later])
+        await queue._results.progress(later, "")
         await self._module("worker.upkeep.permissions").refused_commands(queue)
         await self._module("connection.nodes").NodeKeeper(conn.run).keep()
         await admin.state(later)
