@@ -62,13 +62,17 @@ class Entry:
 class EnvFile:
     """The parsed contents of a settings file. ``entries`` has the last assignment of each upper-cased name.
 
+    Args:
+        only: skip each invalid statement that mentions none of these names, so that an alert about it can be sent.
+
     Raises:
         EnvFileError: a line is invalid. Every line is checked, because an invalid one may have been meant to set
             any name, and a stray quote swallows the lines after it.
     """
 
-    def __init__(self, path: Path, text: str) -> None:
+    def __init__(self, path: Path, text: str, only: Iterable[str] | None = None) -> None:
         self.path = path.absolute()
+        self._is_needed = re.compile("|".join(only or ()), re.IGNORECASE).search
         self._newline = "\r\n" if "\r\n" in text else "\n"
         self._bindings = list(parse_stream(io.StringIO(_NEWLINE.sub("\n", text))))
         self.entries: dict[str, Entry] = {}
@@ -84,15 +88,7 @@ class EnvFile:
         Raises:
             EnvFileError: the file is missing, unreadable or too large, or has an invalid line.
         """
-        path = path.absolute()
-        try:
-            with path.open("rb") as file:
-                data = file.read(MAX_BYTES + 1)
-        except OSError as error:
-            raise EnvFileError(f"Cannot read the settings file {path}: {error.strerror}.") from None
-        if len(data) > MAX_BYTES:
-            raise EnvFileError(f"The settings file {path} must be at most {_SIZE_LIMIT_TEXT}.")
-        return cls(path, _decode(path, data))
+        return cls(path, read_text(path))
 
     def locate(self, name: str) -> str:
         """Return the file and line that set ``name``, for a message."""
@@ -107,7 +103,8 @@ class EnvFile:
         assignment = re.compile(rf"\s(?:{'|'.join(names)})\s*=", re.IGNORECASE)
         for binding in self._bindings:
             line, statement = _locate_statement(binding)
-            if binding.value and (value := _UNQUOTED_VALUE.match(statement)) and assignment.search(value[1]):
+            value = binding.value and self._is_needed(statement) and _UNQUOTED_VALUE.match(statement)
+            if value and assignment.search(value[1]):
                 raise EnvFileError(
                     f"{self.path}, line {line}: each setting must be on its own line; split the line, or put the "
                     "value in quotes if it is all one value."
@@ -144,6 +141,8 @@ class EnvFile:
         for binding in self._bindings:
             line, statement = _locate_statement(binding)
             if problem := _problem(binding, assigned_names):
+                if not self._is_needed(statement):
+                    continue
                 raise EnvFileError(f"{self.path}, line {line}: {problem}.")
             # A name without an equals sign, as in a shell's `export NAME`, must not erase an earlier assignment.
             if binding.key is None or binding.value is None:
@@ -162,6 +161,19 @@ class EnvFile:
                 yield Entry(binding.key, line, is_comment=True)
             else:
                 yield Entry(binding.key, line, value, blank_reference=bool(binding.value and not value))
+
+
+def read_text(path: Path) -> str:
+    """Return the text of a settings file, or raise ``EnvFileError``."""
+    path = path.absolute()
+    try:
+        with path.open("rb") as file:
+            data = file.read(MAX_BYTES + 1)
+    except OSError as error:
+        raise EnvFileError(f"Cannot read the settings file {path}: {error.strerror}.") from None
+    if len(data) > MAX_BYTES:
+        raise EnvFileError(f"The settings file {path} must be at most {_SIZE_LIMIT_TEXT}.")
+    return _decode(path, data)
 
 
 def _locate_statement(binding: Binding) -> tuple[int, str]:

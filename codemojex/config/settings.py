@@ -6,7 +6,7 @@ import contextlib
 import logging
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from difflib import get_close_matches
 from enum import StrEnum
@@ -237,11 +237,17 @@ class Settings(BaseSettings):
 
     model_config = SettingsConfigDict(extra="ignore", frozen=True, hide_input_in_errors=True)
 
-    def __init__(self, _env_file: Path | str | EllipsisType | None = ..., **overrides: Any) -> None:
+    def __init__(
+        self,
+        _env_file: Path | str | EllipsisType | None = ...,
+        _only: Collection[str] | None = None,
+        **overrides: Any,
+    ) -> None:
         """Read and validate the settings.
 
         Args:
             _env_file: the file to read, or None for no file. The default is `settings_file()`.
+            _only: ignore the invalid lines of the default file that mention none of these names.
             overrides: values that take precedence over the environment and the file.
 
         Raises:
@@ -249,7 +255,11 @@ class Settings(BaseSettings):
         """
         try:
             file = (
-                current_file() if _env_file is ... else EnvFile.read(Path(_env_file)) if _env_file else None
+                current_file(_only)
+                if _env_file is ...
+                else EnvFile.read(Path(_env_file))
+                if _env_file
+                else None
             )
             if file:
                 file.require_separate_lines(VARIABLE_NAMES)

@@ -12,11 +12,11 @@ from pathlib import Path
 from typing import Literal
 
 from codemojex.config.comments import is_comment
-from codemojex.config.env_file import EnvFile, EnvFileError
+from codemojex.config.env_file import EnvFile, EnvFileError, read_text
 from codemojex.config.secret_files import FILE_VARIABLES, read_secret
 
 _selected_file: Path | None = None
-_read_cached = cache(EnvFile.read)
+_read_cached = cache(read_text)
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,12 +50,12 @@ def settings_file() -> Path | None:
     )
 
 
-def current_file() -> EnvFile | None:
+def current_file(only: Collection[str] | None = None) -> EnvFile | None:
     """Read the settings file in use, if there is one. A pipe can be read only once, so its contents are cached."""
     path = settings_file()
     if path is None:
         return None
-    return EnvFile.read(path) if path.is_file() else _read_cached(path)
+    return EnvFile(path, read_text(path) if path.is_file() else _read_cached(path), only)
 
 
 def find_sources(names: Collection[str], file: EnvFile | None) -> dict[str, Source]:

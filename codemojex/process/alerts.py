@@ -13,6 +13,7 @@ import structlog
 import emq
 from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.config.errors import CommandError
+from codemojex.config.proxy import STANDARD_PROXY_VARIABLES
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.monitoring.alerts.alerter import Alerter
 from codemojex.monitoring.alerts.copies import Copy, DatabaseCopy, FileCopy, QueueCopy
@@ -94,7 +95,7 @@ def _read_valid_settings() -> Settings | None:
         kept = (*_SENDING_SETTINGS, *_LEDGER_SETTINGS[:count])
         defaults = {name: field.default for name, field in Settings.model_fields.items() if name not in kept}
         with contextlib.suppress(BadSettings):
-            return Settings(**defaults)
+            return Settings(_only=(*kept, *STANDARD_PROXY_VARIABLES), **defaults)
     return None
 
 

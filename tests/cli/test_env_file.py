@@ -1,13 +1,15 @@
 """A settings file gives the intended settings, or an error that names the line."""
 
 import os
+from pathlib import Path
 from unittest import mock
 
 import pytest
 from dotenv import dotenv_values
 
-from codemojex.config.env_file import EnvFile
+from codemojex.config.env_file import EnvFile, EnvFileError
 from codemojex.config.settings import BadSettings, read_settings, unknown_names
+from codemojex.config.sources import current_file, using_file
 from codemojex.store.urls import database_url
 
 URL = "postgresql://me:hush@127.0.0.1/game"
@@ -248,3 +250,14 @@ def test_update_writes_a_value_that_reads_back_and_keeps_other_lines(tmp_path, v
     }
     assert path.read_bytes().startswith(b"# Caf\xe9\r\n\r\nexport A=")
     assert list(tmp_path.iterdir()) == [path]
+
+
+def test_a_pipe_with_an_invalid_line_is_refused_each_time_that_it_is_read():
+    reading, writing = os.pipe()
+    os.write(writing, b'DATABASE_URL="postgresql://db.example/game\n')
+    os.close(writing)
+
+    with os.fdopen(reading), using_file(Path(f"/dev/fd/{reading}")):
+        for _ in range(2):
+            with pytest.raises(EnvFileError, match="line 1"):
+                current_file()

@@ -40,7 +40,8 @@ def start_twice(telegram, short_folder):
     [
         ("DAILY_TZ=Europe/Berlinn", "line 4: DAILY_TZ"),
         ("GUESSES_PER_SECOND=1,5", "line 4: GUESSES_PER_SECOND"),
-        ('BACKUP_DIR="/srv/backups', "line 4: BACKUP_DIR"),
+        ('BACKUP_DIR="/srv/backups', "line 4: the line must be NAME=value"),
+        ("OTHER=1 BACKUPS_KEPT=3", "line 4: each setting must be on its own line"),
         ("NOTIFY_QUEUE=cm", "NOTIFY_QUEUE"),
         ("DATABASE_URL_FILE=/run/secrets/absent", "/run/secrets/absent"),
         ("REDIS_URL=“redis://:hunter2@queue”", "line 4: REDIS_URL"),
@@ -53,7 +54,14 @@ async def test_an_invalid_setting_is_named_in_one_alert(start_twice, line, cause
     assert "hunter2" not in alert
 
 
-@pytest.mark.parametrize("line", ["TELEGRAM_PROXY=sock5://proxy.example:1080", "OPERATOR_CHAT_ID=@me"])
+@pytest.mark.parametrize(
+    "line",
+    [
+        "TELEGRAM_PROXY=sock5://proxy.example:1080",
+        "OPERATOR_CHAT_ID=@me",
+        'https_proxy="http://proxy.example',
+    ],
+)
 async def test_nothing_is_sent_if_the_route_to_the_operator_is_invalid(start_twice, telegram, line):
     assert await start_twice(line) == []
     assert not telegram.requests
