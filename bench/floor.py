@@ -90,7 +90,7 @@ def drain_rate(url: str, queue: str, jobs: int, payload: bytes) -> float:
         # Jobs are claimed in id order and a first claim always gets lease token 1, so the calls that complete them can
         # also be encoded in advance.
         for offset in range(0, jobs, size):
-            leases = [(id, 1) for id in ids[offset : offset + size]]
+            leases = [(id, 1, "") for id in ids[offset : offset + size]]
             calls += [
                 claim_call,
                 *_pack_in_chunks(complete_sha, (keys.active, keys.base), leases, _REMEMBER_MS),

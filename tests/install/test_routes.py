@@ -60,7 +60,7 @@ def test_make_install_needs_only_the_files_that_the_dockerfile_copies(machine, c
     shutil.rmtree(context)
     codemojex = machine.folder / "bin/codemojex"
     machine.environ["XDG_CACHE_HOME"] = str(machine.folder)
-    assert "codemojex init" in output
+    assert "codemojex deploy" in output  # the preinstalled build makes this an upgrade
     assert Path(machine.run(codemojex, "queue", "native", "path").splitlines()[-1]).is_relative_to(
         machine.folder
     )
