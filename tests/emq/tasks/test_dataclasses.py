@@ -221,7 +221,7 @@ def build(rng: random.Random, depth: int = 1) -> tuple[type, Any, set[str]]:
         traits &= {"serial", "prefix", "derived", "check"}
     choices = [(str, "", "text"), *rng.sample(FIELD_TYPES, 2)]
     if "validator" in traits:
-        choices.append((Annotated[str, AfterValidator("v{}".format)], "", "text"))
+        choices.append((Annotated[str, AfterValidator(lambda text: f"v{text}")], "", "text"))
     inner_traits = set()
     if depth and rng.random() < 0.3:
         inner, value, inner_traits = build(rng, depth - 1)
