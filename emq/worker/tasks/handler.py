@@ -80,11 +80,16 @@ class TaskHandler:
             )
         if (remember_ms := runner.task.options.remember_ms) is not None:
             job.lease._remember_ms = remember_ms
-        current_job.set(running := [] if claim is None else [job])  # a job that a test has made has no claim
+        running = [] if claim is None else [job]  # a job that a test has made has no claim
+        token = current_job.set(running)
         try:
             outcome = await runner.run(job, values)
         finally:
             running.clear()
+            # The slot can reuse its asyncio task only if a job leaves no context variable behind. The variable has
+            # another value if the garbage collector is closing this coroutine, outside the job's context.
+            if current_job.get(None) is running:
+                current_job.reset(token)
         if type(outcome) is RefusedResult:
             problem = f"cannot store a result of task {runner.task.name}"
             self._log_once(problem, f"Its job still completes: {outcome.reason}")

@@ -12,6 +12,8 @@ import emq
 from emq.opentelemetry import trace_jobs
 from emq.support.trace_context import ENVELOPE_PREFIX
 from emq.testing import run_until_empty
+from emq.worker.claiming.prefetch import Prefetch
+from emq.worker.running import dispatcher
 from emq.worker.settling import endings
 from tests.emq.core.makers import Maker
 from tests.emq.runtime.conftest import expire_lease
@@ -149,3 +151,21 @@ async def test_attempts_timeout_and_backoff_apply_behind_a_trace_envelope(make: 
     assert reasons[hung] == "the handler took longer than 10 ms"
     assert "may have run" in reasons[expired]
     assert (stats.retried, await make.jobs.admin.state(failed)) == (1, "scheduled")
+
+
+async def test_quick_jobs_share_an_asyncio_task(make: Maker, monkeypatch):
+    """A job that left a context variable behind would need a new task, which halves the worker's throughput."""
+    monkeypatch.setattr(dispatcher, "YIELD_AFTER_S", 600)
+    monkeypatch.setattr(dispatcher, "MAX_WAIT_S", 600)
+    monkeypatch.setattr(Prefetch, "calls", lambda *_: 50)
+    app, runners = emq.App(), set()
+
+    @app.task
+    async def note() -> None:
+        runners.add(asyncio.current_task())
+
+    await make.jobs.enqueue_many([note.job() for _ in range(50)])
+    options = emq.WorkerOptions(concurrency=2)
+    await emq.Worker(make.jobs, emq.tasks(app), options=options).run(until_empty=True)
+
+    assert 0 < len(runners) < 50
