@@ -1,7 +1,7 @@
 """A backend for Django's Tasks framework, with a worker command; see docs/emq/django.md.
 
     INSTALLED_APPS += ["emq.django"]
-    TASKS = {"default": {"BACKEND": "emq.django.EmqBackend", "OPTIONS": {"URL": "redis://127.0.0.1:6379"}}}
+    TASKS = {"default": {"BACKEND": "emq.django.EmqBackend", "OPTIONS": {"DB": 9}}}
 
 It works with ``django.tasks`` in Django 6, and with the ``django-tasks`` package in Django 5.2.
 """

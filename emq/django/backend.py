@@ -7,6 +7,7 @@ import os
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from typing import Any, Self
+from urllib.parse import urlencode
 
 from django.db import DEFAULT_DB_ALIAS
 from django.utils import timezone
@@ -57,6 +58,7 @@ class EmqBackend(_VersionChecked):
 
     Attributes:
         url: the ``URL`` option, which is the queue server. The default is ``$REDIS_URL``, or else the local server.
+            The ``DB`` option, if it is set, replaces that URL's database number.
         test_url: the ``TEST_URL`` option, which is the server that tests use instead of a private one.
         result_ttl: the ``RESULT_TTL`` option, which is how long the result of a successful task is kept.
         outbox: the table in which ``enqueue`` writes, if the ``OUTBOX`` option is ``True`` or a database's alias.
@@ -71,6 +73,8 @@ class EmqBackend(_VersionChecked):
     def __init__(self, alias: str, params: Mapping[str, Any]) -> None:
         super().__init__(alias, params)
         self.url: str = str(self.options.get("URL") or os.environ.get("REDIS_URL") or DEFAULT_URL)
+        if (db := self.options.get("DB")) is not None:
+            self.url += ("&" if "?" in self.url else "?") + urlencode({"db": db})
         self.result_ttl: Duration = self.options.get("RESULT_TTL", DEFAULT_RESULT_TTL)
         self.test_url: str | None = str(url) if (url := self.options.get("TEST_URL")) else None
         database = self.options.get("OUTBOX")

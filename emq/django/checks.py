@@ -12,11 +12,12 @@ from django.core import checks
 from ..connection.urls import parse_url
 from ..durations import to_ms
 from ..errors import EmqError
+from ..support.digits import read_number
 from .calls import check_queue_name
 from .framework import task_backends
 from .outbox.store import APP_NAME
 
-OPTIONS = ("URL", "TEST_URL", "RESULT_TTL", "OUTBOX")
+OPTIONS = ("URL", "DB", "TEST_URL", "RESULT_TTL", "OUTBOX")
 
 _SQLITE_ENGINES = ("django.db.backends.sqlite3", "django.contrib.gis.db.backends.spatialite")
 
@@ -29,8 +30,12 @@ def check_backend(backend: Any) -> Iterator[Any]:
             yield checks.Error(
                 f"OPTIONS must be among {', '.join(OPTIONS)}, not {name!r}", obj=setting, id="emq.E001"
             )
+    urls = [backend.url, backend.test_url]
+    if (db := backend.options.get("DB")) is not None and read_number(str(db)) is None:
+        yield checks.Error(f"DB must be a database number, such as 9, not {db!r}", obj=setting, id="emq.E008")
+        del urls[0]  # it contains the same mistake
     validations: list[tuple[str, Callable[[Any], object], object]] = [
-        *(("emq.E002", parse_url, str(url)) for url in (backend.url, backend.test_url) if url),
+        *(("emq.E002", parse_url, str(url)) for url in urls if url),
         ("emq.E003", lambda ttl: to_ms(ttl, "RESULT_TTL"), backend.result_ttl),
         *(("emq.E004", check_queue_name, name) for name in backend.queues),
     ]

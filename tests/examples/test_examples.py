@@ -157,7 +157,7 @@ def test_django_project_passes_its_own_tests(shop: Shell) -> None:
 
 
 CACHE_SETTINGS = """
-CACHES = {"default": {"BACKEND": "django.core.cache.backends.redis.RedisCache", "LOCATION": REDIS_URL}}
+CACHES = {"default": {"BACKEND": "django.core.cache.backends.redis.RedisCache", "LOCATION": os.environ["REDIS_URL"]}}
 TASKS["default"]["OPTIONS"]["OUTBOX"] = False  # it would restore the job
 """
 
@@ -173,7 +173,7 @@ cache.clear()
 @pytest.mark.parametrize("follows_guide", [True, False])
 def test_django_jobs_survive_a_cleared_cache_or_the_worker_warns(shop: Shell, follows_guide: bool) -> None:
     with (shop.folder / "shop/settings.py").open("a") as settings:
-        settings.write(CACHE_SETTINGS + ("" if follows_guide else 'del TASKS["default"]["OPTIONS"]["URL"]'))
+        settings.write(CACHE_SETTINGS + ("" if follows_guide else 'del TASKS["default"]["OPTIONS"]["DB"]'))
     shop.run("manage.py", "check", "--fail-level", "DEBUG")
     shop.run("manage.py", "migrate")
     shop.run("manage.py", "shell", "-c", ENQUEUE_AND_CLEAR)

@@ -12,11 +12,7 @@ else:
 
 INSTALLED_APPS = ["django.contrib.auth", "django.contrib.contenttypes", "shop"]
 INSTALLED_APPS += ["emq.django", "emq.django.outbox"]
-
-# cache.clear() empties a whole database, so the queue gets one of its own.
-REDIS_URL = os.environ.get("REDIS_URL", "redis://127.0.0.1:6379")
-QUEUE_URL = REDIS_URL + ("&" if "?" in REDIS_URL else "?") + "db=9"
-TASKS = {"default": {"BACKEND": "emq.django.EmqBackend", "OPTIONS": {"URL": QUEUE_URL, "OUTBOX": True}}}
+TASKS = {"default": {"BACKEND": "emq.django.EmqBackend", "OPTIONS": {"DB": 9, "OUTBOX": True}}}
 
 # Otherwise, requests fail with "database is locked" while the worker writes.
 if DATABASES["default"]["ENGINE"] == "django.db.backends.sqlite3":
