@@ -1,94 +1,96 @@
-"""Connects to whichever of a host name's addresses answers first.
+"""Connects to a host name by trying each of its addresses in turn, with a share of the timeout for each.
 
-An event loop tries the addresses one after another, so one that drops packets uses up the whole timeout. asyncio's
+An event loop also tries the addresses in turn, but there, one that drops packets uses up the whole timeout. asyncio's
 ``happy_eyeballs_delay`` would avoid that, but uvloop does not accept it.
+
+The event loop must open every socket itself. If uvloop 0.22 is given a socket and is then cancelled, it closes that
+socket's file descriptor twice, and by the second time the descriptor may belong to one of the application's files.
 """
 
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import functools
 import ipaddress
-import os
 import socket
-from collections.abc import Mapping
-from typing import Any
+import ssl
+from collections.abc import Awaitable, Callable, Mapping
+from itertools import chain, zip_longest
+from typing import Any, TypeVar
 
 from redis.asyncio.connection import Connection, ConnectionPool
 
-ATTEMPT_DELAY_S = 0.25
-"""How long an address has to answer before the next is tried as well. RFC 8305 recommends this value."""
+T = TypeVar("T")
+
+SHARE = 0.5
+"""The share of the remaining time that an address gets, unless it is the last. With equal shares, a distant host that
+has many addresses would leave too little time for a TLS handshake with any of them.
+"""
+
+# These errors mean that the server was reached. Its other addresses would only hide the reason for the failure.
+_ANSWERS = (ssl.SSLError, ConnectionResetError, ConnectionAbortedError, BrokenPipeError)
+
+_last_good: dict[tuple[str, int], str] = {}
 
 
 def try_every_address(pool: ConnectionPool) -> None:
-    """Make a pool open its TCP connections with `connect_to_any`."""
+    """Make a pool open its TCP connections with `connect_in_turn`."""
     base: Any = pool.connection_class
     if issubclass(base, Connection):
-        pool.connection_class = _with_own_socket(base)
+        pool.connection_class = _with_each_address(base)
 
 
-async def connect_to_any(host: str, port: int, timeout_s: float) -> socket.socket:
-    """Return a socket that is connected to one of the host's addresses, or raise ``OSError`` if they all fail.
+async def connect_in_turn(
+    host: str, port: int, timeout_s: float, connect: Callable[[str], Awaitable[T]]
+) -> T:
+    """Call ``connect`` with each address of the host until one call succeeds, and return its result.
 
-    Args:
-        timeout_s: the caller's time limit. Every address is tried within it.
+    The address that last worked in this process is tried first, if the host still has it. With TLS, ``connect`` must
+    verify the host's name, and not the address that it is given.
+
+    Raises:
+        TimeoutError: no address worked, and at least one did not answer in time.
+        OSError: the name has no address, every address failed, or the server broke off the TLS handshake.
     """
-    untried = [*await asyncio.get_running_loop().getaddrinfo(host, port, type=socket.SOCK_STREAM)]
-    if len(untried) == 1:
-        return await _connect(*untried[0])
-    attempts: list[asyncio.Task[socket.socket]] = []
-    errors, count = [], len(untried)
-    try:
-        while untried or attempts:
-            if untried:
-                attempts.append(asyncio.create_task(_connect(*untried.pop(0))))
-            delay_s = min(ATTEMPT_DELAY_S, timeout_s / count) if untried else None
-            await asyncio.wait(attempts, timeout=delay_s, return_when=asyncio.FIRST_COMPLETED)
-            for attempt in [each for each in attempts if each.done()]:
-                attempts.remove(attempt)
-                try:
-                    return attempt.result()
-                except OSError as error:
-                    errors.append(str(error))
-    finally:
-        for attempt in attempts:
-            attempt.cancel()
-            attempt.add_done_callback(_close_unused)
-    raise OSError("; ".join(dict.fromkeys(errors)) or "the name has no address")
-
-
-async def _connect(family: int, kind: int, protocol: int, _name: str, address: Any) -> socket.socket:
-    sock = socket.socket(family, kind, protocol)
-    try:
-        sock.setblocking(False)
-        if isinstance(loop := asyncio.get_running_loop(), asyncio.BaseEventLoop):
-            await loop.sock_connect(sock, address)
+    clock = asyncio.get_running_loop().time
+    deadline = clock() + timeout_s
+    async with asyncio.timeout_at(deadline):
+        addresses = await _resolve(host, port)
+    errors: list[OSError] = []
+    for address in addresses:
+        share = 1 if address == addresses[-1] else SHARE
+        try:
+            async with asyncio.timeout(share * (deadline - clock())):
+                result = await connect(address)
+        except _ANSWERS:
+            raise
+        except OSError as error:
+            errors.append(error)
         else:
-            await _connect_on_uvloop(loop, sock, address)
-    except BaseException:
-        sock.close()
-        raise
-    return sock
+            _last_good[host, port] = address
+            return result
+    if any(isinstance(error, TimeoutError) for error in errors):
+        raise TimeoutError
+    if len(errors) == 1:
+        raise errors.pop()
+    raise OSError("; ".join(dict.fromkeys(map(str, errors))) or "the name has no address")
 
 
-async def _connect_on_uvloop(loop: asyncio.AbstractEventLoop, sock: socket.socket, address: Any) -> None:
-    # uvloop's `sock_connect` would resolve the address again in a thread, and drop an IPv6 address's scope.
-    with contextlib.suppress(BlockingIOError):
-        sock.connect(address)
-    has_ended = asyncio.Event()
-    loop.add_writer(sock, has_ended.set)
-    try:
-        await has_ended.wait()
-    finally:
-        loop.remove_writer(sock)
-    if code := sock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
-        raise OSError(code, os.strerror(code))
-
-
-def _close_unused(attempt: asyncio.Task[socket.socket]) -> None:
-    if not attempt.cancelled() and attempt.exception() is None:
-        attempt.result().close()
+async def _resolve(host: str, port: int) -> list[str]:
+    """Return the host's addresses in the order in which to try them."""
+    if _is_address(host):
+        return [host]
+    by_family: dict[int, list[str]] = {}
+    for family, *_, found in await asyncio.get_running_loop().getaddrinfo(
+        host, port, type=socket.SOCK_STREAM
+    ):
+        # A link-local IPv6 address is useless without its scope, which uvloop drops from a numeric address. The event
+        # loop is therefore given the name, and resolves it again.
+        has_scope = len(found) == 4 and found[3]
+        by_family.setdefault(family, []).append(host if has_scope else str(found[0]))
+    # IPv6 and IPv4 take turns, as RFC 8305 recommends, because a network often drops all packets of one of them.
+    addresses = dict.fromkeys(filter(None, chain(*zip_longest(*by_family.values()))))
+    return sorted(addresses, key=lambda address: address != _last_good.get((host, port)))
 
 
 def _is_address(host: str) -> bool:
@@ -100,18 +102,17 @@ def _is_address(host: str) -> bool:
 
 
 @functools.cache
-def _with_own_socket(base: Any) -> type[Connection]:
+def _with_each_address(base: Any) -> type[Connection]:
     class AnyAddressConnection(base):  # type: ignore[misc]  # TLS and Sentinel have their own classes
         async def _connect(self) -> None:
-            self._arguments = arguments = dict(super()._connection_arguments())
-            async with asyncio.timeout(timeout_s := self.socket_connect_timeout):
-                if not _is_address(self.host):  # the loop connects to an address without asking the resolver
-                    arguments["sock"] = await connect_to_any(
-                        arguments.pop("host"), arguments.pop("port"), timeout_s
-                    )
-                await super()._connect()
+            await connect_in_turn(self.host, self.port, self.socket_connect_timeout, self._connect_to_address)
+
+        async def _connect_to_address(self, address: str) -> None:
+            self._address = address
+            await super()._connect()
 
         def _connection_arguments(self) -> Mapping[str, Any]:
-            return self._arguments
+            # With TLS, `emq.connection.tls.Verifier` adds the name that the certificate must have.
+            return {**super()._connection_arguments(), "host": self._address}
 
     return AnyAddressConnection

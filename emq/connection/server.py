@@ -75,7 +75,7 @@ class Server:
 
     def _adapt(self, pool: ConnectionPool) -> None:
         try_every_address(pool)
-        self._verifier.install(pool)  # last, because it opens a new socket for each name that it tries
+        self._verifier.install(pool)
 
     async def take(self) -> Wire:
         """Return an open, version-checked connection for exclusive use.

@@ -137,6 +137,7 @@ async def test_certificate_is_read_although_the_hosts_first_address_is_silent(tm
     ) as server:
         port = server.sockets[0].getsockname()[1]
         monkeypatch.setattr(socket, "getaddrinfo", resolve)
+        monkeypatch.setattr("emq.connection.addresses.SHARE", 0.001)
         with silent(silent_ip, port):
             assert await fetch_certificate("localhost", port) is not None
 

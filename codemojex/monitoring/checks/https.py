@@ -6,6 +6,7 @@ import asyncio
 import ssl
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
@@ -13,7 +14,7 @@ import aiohttp
 
 from codemojex.monitoring.findings import EarlyWarning, Finding, Level
 from codemojex.net import tls
-from emq.connection.addresses import connect_to_any
+from emq.connection.addresses import connect_in_turn
 from emq.monitoring.display import format_age
 
 TIMEOUT_S = 5.0
@@ -102,9 +103,8 @@ def https_endpoints(*urls: str | None) -> set[tuple[str, int]]:
 async def fetch_certificate(host: str, port: int) -> Certificate | None:
     """Return a host's certificate, or None if it is unreachable or invalid. The request checks explain those cases."""
     try:
-        async with asyncio.timeout(TIMEOUT_S):
-            context, sock = tls.client_context(), await connect_to_any(host, port, TIMEOUT_S)
-            _, writer = await asyncio.open_connection(sock=sock, ssl=context, server_hostname=host)
+        connect = partial(asyncio.open_connection, port=port, ssl=tls.client_context(), server_hostname=host)
+        _, writer = await connect_in_turn(host, port, TIMEOUT_S, connect)
     except REQUEST_ERRORS:
         return None
     fields = writer.get_extra_info("peercert")

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import socket
+import ssl
 import sys
 from collections.abc import Iterator
 
@@ -11,6 +13,7 @@ import pytest
 
 import emq
 from emq.connection import addresses
+from emq.connection.addresses import SHARE, connect_in_turn
 from emq.errors import NotSent
 from tests.emq.core.tls_servers import TOPOLOGIES, deployed
 from tests.support.ports import silent
@@ -24,7 +27,10 @@ HEALTHY, SILENT, ALSO_SILENT, REFUSING = (f"127.0.0.{number}" for number in rang
 
 @pytest.fixture(params=["asyncio", "uvloop"])
 def run(request, monkeypatch):
-    """Return a function that runs a coroutine while `HOST` has the given addresses."""
+    """Return a function that runs a coroutine while `HOST` has the given addresses.
+
+    Its attribute ``tried`` lists the hosts that the event loop was asked to connect to.
+    """
     loop_class = (
         asyncio.SelectorEventLoop if request.param == "asyncio" else pytest.importorskip("uvloop").Loop
     )
@@ -33,6 +39,14 @@ def run(request, monkeypatch):
     class Loop(loop_class):
         async def getaddrinfo(self, *args, **hints):  # uvloop's own does not call the socket module
             return socket.getaddrinfo(*args, **hints)
+
+        async def create_connection(self, factory, host=None, port=None, **options):
+            run.tried.append(host)
+            if (
+                host == SILENT
+            ):  # a test may have shortened the share, so that it need not wait for this address
+                monkeypatch.setattr(addresses, "SHARE", SHARE)
+            return await super().create_connection(factory, host, port, **options)
 
     def run(coroutine, *ips: str):
         def resolve(host, *args, **hints):
@@ -44,6 +58,8 @@ def run(request, monkeypatch):
         with asyncio.Runner(loop_factory=Loop) as runner:
             return runner.run(coroutine)
 
+    run.tried = []
+    monkeypatch.setattr(addresses, "_last_good", {})
     return run
 
 
@@ -56,26 +72,25 @@ def port() -> Iterator[int]:
             yield port
 
 
-@pytest.fixture
-def opened(monkeypatch) -> list[socket.socket]:
-    """The TCP sockets that are created from now on."""
-    sockets = []
+def test_the_event_loop_opens_each_socket_itself(run):
+    """uvloop 0.22 closes a socket that it was given twice if it is cancelled, and so may close an unrelated file."""
 
-    class Recorded(socket.socket):
-        def __init__(self, *args, **kwargs):
-            super().__init__(*args, **kwargs)
-            if self.family == socket.AF_INET:
-                sockets.append(self)
+    async def connect_twice() -> None:
+        async with await asyncio.start_server(lambda _, writer: writer.close(), HEALTHY) as server:
+            port = server.sockets[0].getsockname()[1]
+            for _ in range(2):
+                with pytest.raises(NotSent, match="closed the connection"):
+                    await emq.connect(f"redis://{HOST}:{port}?socket_connect_timeout=3600")
 
-    monkeypatch.setattr(socket, "socket", Recorded)
-    return sockets
+    run(connect_twice(), REFUSING, HEALTHY)
+    assert run.tried == [REFUSING, HEALTHY, HEALTHY]
 
 
 @pytest.mark.slow
 @pytest.mark.sampled(2)
 @pytest.mark.parametrize("topology", TOPOLOGIES)
 def test_producers_and_a_worker_pass_a_silent_address_with_tls(run, short_folder, monkeypatch, topology):
-    monkeypatch.setattr(addresses, "ATTEMPT_DELAY_S", 0.01)
+    monkeypatch.setattr(addresses, "SHARE", 0.0001)
 
     async def produce_and_work(url: str) -> list[int]:
         app = emq.App(url)
@@ -91,7 +106,9 @@ def test_producers_and_a_worker_pass_a_silent_address_with_tls(run, short_folder
         return results
 
     with deployed(topology, short_folder) as tls, silent(SILENT, tls.port):
-        assert run(produce_and_work(tls.url(HOST)), SILENT, HEALTHY) == [2, 4, 6]
+        url = tls.url(HOST, socket_connect_timeout=100)
+        assert run(produce_and_work(url), SILENT, HEALTHY) == [2, 4, 6]
+    assert run.tried[:2] == [SILENT, HEALTHY]
 
 
 @pytest.mark.slow
@@ -105,27 +122,74 @@ def test_the_certificate_must_name_the_host_and_not_the_address_that_answered(ru
             run(connect(tls.url(HOST)), REFUSING, HEALTHY)
 
 
-@pytest.mark.parametrize(
-    ("ips", "delay_s", "timeout_s", "attempts"),
-    [
-        ([HEALTHY, SILENT], 3_600, 7_200, 1),
-        ([REFUSING, HEALTHY, SILENT], 3_600, 20_000, 2),
-        ([SILENT, REFUSING, ALSO_SILENT, HEALTHY], 0.01, 3_600, 4),
-        ([SILENT, HEALTHY], 3_600, 0.02, 2),
-    ],
-    ids=["healthy first", "no wait after a refusal", "several silent", "a short timeout"],
-)
-def test_connect_to_any_keeps_only_the_socket_that_connected(
-    run, port, opened, monkeypatch, ips, delay_s, timeout_s, attempts
-):
-    monkeypatch.setattr(addresses, "ATTEMPT_DELAY_S", delay_s)
+class Network(asyncio.SelectorEventLoop):
+    """An event loop with its own clock and resolver. An address behaves as `faults` says, and otherwise answers."""
 
-    async def connect() -> None:
-        with await addresses.connect_to_any(HOST, port, timeout_s) as sock:
-            assert (sock.getpeername(), len(opened)) == ((HEALTHY, port), attempts)
-            await until(lambda: [each for each in opened if each.fileno() >= 0] == [sock])
+    now = 0
+    ips: tuple[str, ...] = ()
 
-    run(connect(), *ips)
+    def time(self) -> float:
+        return self.now
+
+    async def getaddrinfo(self, host, port, **hints):
+        return [found for ip in self.ips for found in socket.getaddrinfo(ip, port, **hints)]
+
+    def attempts(self, faults: dict[str, type[OSError] | None], error=None) -> list[tuple[str, int]]:
+        """Connect within 800 seconds, and return each address that was tried with the seconds that it took."""
+        self.ips, attempts = tuple(faults), []
+
+        async def connect(address: str) -> None:
+            started = self.now
+            try:
+                while (fault := faults.get(address)) is TimeoutError:
+                    self.now += 1
+                    for _ in range(3):  # a timeout that is due cancels this task within these iterations
+                        await asyncio.sleep(0)
+                if fault:
+                    raise fault
+            finally:
+                attempts.append((address, self.now - started))
+
+        with pytest.raises(error) if error else contextlib.nullcontext():
+            self.run_until_complete(connect_in_turn(HOST, 1, 800, connect))
+        return attempts
+
+
+@pytest.fixture
+def network(monkeypatch) -> Iterator[Network]:
+    monkeypatch.setattr(addresses, "_last_good", {})
+    with contextlib.closing(Network()) as loop:
+        yield loop
+
+
+def test_an_address_gets_half_of_the_remaining_time_and_the_last_gets_all(network):
+    faults = {SILENT: TimeoutError, REFUSING: ConnectionRefusedError, ALSO_SILENT: TimeoutError}
+
+    attempts = network.attempts(faults | {HEALTHY: TimeoutError}, TimeoutError)
+
+    assert attempts == [(SILENT, 400), (REFUSING, 0), (ALSO_SILENT, 200), (HEALTHY, 200)]
+
+
+def test_the_last_good_address_goes_first_while_the_host_has_it(network):
+    assert network.attempts({SILENT: TimeoutError, HEALTHY: None}) == [(SILENT, 400), (HEALTHY, 0)]
+    assert network.attempts({SILENT: TimeoutError, HEALTHY: None}) == [(HEALTHY, 0)]
+    assert network.attempts({SILENT: None, HEALTHY: TimeoutError}) == [(HEALTHY, 400), (SILENT, 0)]
+    assert network.attempts({HEALTHY: None}) == [(HEALTHY, 0)]
+
+
+def test_ipv4_is_tried_before_a_second_ipv6_address(network):
+    faults = {"2001:db8::1": TimeoutError, "2001:db8::2": TimeoutError, HEALTHY: None}
+
+    assert network.attempts(faults) == [("2001:db8::1", 400), (HEALTHY, 0)]
+
+
+def test_a_link_local_address_is_left_to_the_event_loop(network):
+    assert network.attempts({"fe80::1%1": None}) == [(HOST, 0)]
+
+
+@pytest.mark.parametrize("error", [ssl.SSLCertVerificationError, ConnectionResetError])
+def test_the_error_of_a_server_that_was_reached_is_raised_at_once(network, error):
+    assert network.attempts({HEALTHY: error, SILENT: TimeoutError}, error) == [(HEALTHY, 0)]
 
 
 @pytest.mark.parametrize(
@@ -135,12 +199,11 @@ def test_connect_to_any_keeps_only_the_socket_that_connected(
         ([REFUSING, "127.0.0.5"], "Check that it is running"),
     ],
 )
-def test_a_name_without_a_healthy_address_raises_not_sent(run, port, opened, ips, advice):
+def test_a_name_without_a_healthy_address_raises_not_sent(run, port, ips, advice):
     timeout_s = 0.05 if SILENT in ips else 3_600
 
     async def connect() -> None:
         with pytest.raises(NotSent, match=advice):
             await emq.connect(f"redis://{HOST}:{port}?socket_connect_timeout={timeout_s}")
-        await until(lambda: all(sock.fileno() < 0 for sock in opened))
 
     run(connect(), *ips)
