@@ -18,8 +18,11 @@ if TYPE_CHECKING:
 # Telegram's ids have at most 52 significant bits; the ids of forgotten players are negative.
 _MAX_PLAYER_ID = 2**61
 
-Name = Annotated[
+PartialName = Annotated[
     str, typer.Argument(callback=require_utf8, help="Part of a name, an exact @username, or a Telegram ID.")
+]
+Name = Annotated[
+    str, typer.Argument(callback=require_utf8, help="A whole name, an exact @username, or a Telegram ID.")
 ]
 
 
@@ -40,13 +43,13 @@ def find_one(name: str) -> FoundPlayer:
     return candidates[0]
 
 
-def player_id(name: str, *, whole_name: bool = False) -> int:
+def player_id(name: str) -> int:
     """Return the ID that a command acts on, and say on stderr whom a name matched.
 
     A number is always an ID, and is not looked up: its player may not have written to the bot yet.
 
-    Args:
-        whole_name: refuse a part of a name.
+    Raises:
+        typer.BadParameter: ``name`` is not the whole name or the @username of exactly one player.
     """
     if re.fullmatch(r"\s*[+-]?\d[\d_]{0,99}\s*", name):
         number = int(name.replace("_", ""))
@@ -58,8 +61,10 @@ def player_id(name: str, *, whole_name: bool = False) -> int:
     except NoSinglePlayer as error:
         raise typer.BadParameter(str(error)) from None
     names = " ".join(f"{player.name}, @{player.username}".split() if player.username else player.name.split())
-    match = f"{name!r} matches player {player.id} ({names})."
-    if whole_name and not player.is_named(name.strip().removeprefix("@")):
-        raise typer.BadParameter(f"{match} With --yes, give the whole name, the @username or the ID.")
-    echo(match, err=True)
+    if not player.is_identified_by(name):
+        raise typer.BadParameter(
+            f"{name!r} only partly matches player {player.id} ({names}); "
+            "give the whole name, the @username or the ID."
+        )
+    echo(f"{name!r} matches player {player.id} ({names}).", err=True)
     return player.id

@@ -15,7 +15,7 @@ from codemojex.cli import echo
 from codemojex.cli.arguments import JsonLines, Limit, Yes
 from codemojex.cli.common import Json, read_admin_settings
 from codemojex.cli.output import show_list, show_result
-from codemojex.cli.player_names import Name, find_one, player_id
+from codemojex.cli.player_names import Name, PartialName, find_one, player_id
 from codemojex.cli.transaction import read, transact
 from codemojex.config.errors import CommandError
 
@@ -30,7 +30,7 @@ app = typer.Typer(
 
 
 @app.command()
-def find(name: Name, limit: Limit = 50, as_json: JsonLines = False) -> None:
+def find(name: PartialName, limit: Limit = 50, as_json: JsonLines = False) -> None:
     """Find players by name, ignoring case and accents."""
     from codemojex.monitoring.queries.player_lookup import find_players
 
@@ -40,7 +40,7 @@ def find(name: Name, limit: Limit = 50, as_json: JsonLines = False) -> None:
 
 
 @app.command()
-def trace(name: Name, limit: Limit = 20, as_json: JsonLines = False) -> None:
+def trace(name: PartialName, limit: Limit = 20, as_json: JsonLines = False) -> None:
     """Show when a player's recent guesses were accepted, queued, scored and answered.
 
     Emojis and scores are left out, because they could reveal the code of an open game.
@@ -148,7 +148,7 @@ def forget(name: Name, yes: Yes = False, as_json: Json = False) -> None:
     from codemojex.play.privacy.requests import PrivacyRequest, RequestKind, ask
     from codemojex.texts import texts_in
 
-    player = player_id(name, whole_name=yes)
+    player = player_id(name)
 
     def record_request(tx: Connection, now: datetime) -> bool:
         stored_player = known_player(tx, player)

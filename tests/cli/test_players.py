@@ -1,6 +1,7 @@
 """`codemojex player find`, `trace` and `bans`."""
 
 import json
+import shlex
 
 import pytest
 
@@ -77,8 +78,8 @@ async def test_trace_prefers_a_unique_exact_name_match(cli, store):
 async def test_commands_accept_a_name_or_username_and_say_whom_they_chose(cli, store):
     await _add(store, Person(1, "Adam\nforged", username="ada"), Person(2, "Fjodor"), Person(3, "Fjola"))
 
-    for command in ("ban @ada", "unban ADAM", "export @ada", "forget --yes @Ada"):
-        done = await cli("player", *command.split(), "--json")
+    for command in ("ban @ada", "unban 'ADAM  forged'", "export @ada", "forget --yes @Ada"):
+        done = await cli("player", *shlex.split(command), "--json")
         (result,) = _rows(done)
         assert "player 1 (Adam forged, @ada)" in done.stderr
         assert (result["player"][0]["id"] if "export" in command else result["player"]) == 1
@@ -87,11 +88,22 @@ async def test_commands_accept_a_name_or_username_and_say_whom_they_chose(cli, s
     assert _rows(await cli("player", "bans", "--json")) == []
 
 
-async def test_part_of_a_name_cannot_delete_a_player_without_confirmation(cli, store):
-    await _add(store, Person(1, "Adam"))
+@pytest.mark.parametrize("command", ["ban", "unban", "pause", "resume", "export", "forget"])
+async def test_part_of_a_name_is_refused(cli, store, command):
+    await _add(store, Person(1, "Joanna Smith", username="annie"))
 
-    await cli("player", "forget", "--yes", "ada", code=2)
-    assert _rows(await cli("player", "forget", "ada", "--json", stdin="y\n"))[0]["player"] == 1
+    for name in ("Anna", "Joanna", "annie", "\N{COMBINING ACUTE ACCENT}"):
+        done = await cli("player", command, name, stdin="y\n", code=2)
+        assert (done.stdout, "the whole name, the @username or the ID" in done.stderr) == ("", True)
+    assert _rows(await cli("player", "bans", "--json")) == []
+
+
+async def test_a_whole_name_is_accepted_only_if_one_player_has_it(cli, store):
+    await _add(store, Person(1, "Ann"), Person(2, "Joanna"), Person(3, "Annabel"))
+    assert _rows(await cli("player", "ban", "ann", "--json"))[0]["player"] == 1
+
+    await _add(store, Person(4, "Ánn"))
+    assert "Several" in (await cli("player", "ban", "Ann", code=2)).stderr
 
 
 async def test_bans_lists_each_ban_once_regardless_of_the_bot_token(cli, store):

@@ -31,6 +31,14 @@ class FoundPlayer:
         """Return whether ``name`` is this player's whole name or username."""
         return _normalize(name) in (_normalize(self.name), _normalize(self.username or ""))
 
+    def is_identified_by(self, name: str) -> bool:
+        """Return whether ``name`` is this player's whole name or ``@username``.
+
+        A username without its ``@`` does not count, because it may be meant as another player's first name.
+        """
+        username = self.username and f"@{_normalize(self.username)}"
+        return _normalize(name) in (_normalize(self.name), username)
+
 
 @dataclass(frozen=True, slots=True)
 class Ban:
