@@ -46,7 +46,10 @@ spec:
           image: registry.example/codemojex:0.12.0
           args: [bot, --no-notifier]
           envFrom: [{secretRef: {name: codemojex}}]
-          env: [{name: WEBHOOK_LISTEN, value: "0.0.0.0:8080"}, {name: MINIAPP_LISTEN, value: "0.0.0.0:8090"}]
+          env:
+            - {name: WEBHOOK_LISTEN, value: "0.0.0.0:8080"}
+            - {name: MINIAPP_LISTEN, value: "0.0.0.0:8090"}
+            - {name: BACKUP_DIR, value: "off"} # these pods have no persistent disk; see kubernetes-backup.yaml
           ports: [{name: ops, containerPort: 9100}, {name: webhook, containerPort: 8080}, {name: miniapp, containerPort: 8090}]
           startupProbe: {httpGet: {path: /live, port: ops}, periodSeconds: 2, failureThreshold: 60}
           livenessProbe: {httpGet: {path: /live, port: ops}, timeoutSeconds: 5, failureThreshold: 6}
@@ -74,6 +77,7 @@ spec:
           image: registry.example/codemojex:0.12.0
           args: [worker]
           envFrom: [{secretRef: {name: codemojex}}]
+          env: [{name: BACKUP_DIR, value: "off"}]
           ports: [{name: ops, containerPort: 9100}]
           startupProbe: {httpGet: {path: /live, port: ops}, periodSeconds: 2, failureThreshold: 60}
           livenessProbe: {httpGet: {path: /live, port: ops}, timeoutSeconds: 5, failureThreshold: 6}
@@ -100,6 +104,7 @@ spec:
           image: registry.example/codemojex:0.12.0
           args: [notifier]
           envFrom: [{secretRef: {name: codemojex}}]
+          env: [{name: BACKUP_DIR, value: "off"}]
           ports: [{name: ops, containerPort: 9100}]
           startupProbe: {httpGet: {path: /live, port: ops}, periodSeconds: 2, failureThreshold: 60}
           livenessProbe: {httpGet: {path: /live, port: ops}, timeoutSeconds: 5, failureThreshold: 6}
@@ -130,6 +135,7 @@ spec:
             # Required: otherwise each start generates a new token and prints it only to the log.
             - {name: CONSOLE_TOKEN, valueFrom: {secretKeyRef: {name: codemojex, key: CONSOLE_TOKEN}}}
             - {name: OPS_LISTEN, value: ""} # no bot or worker runs in this pod
+            - {name: BACKUP_DIR, value: "off"}
           ports: [{name: console, containerPort: 9280}]
           startupProbe: {httpGet: {path: /console.svg, port: console}, periodSeconds: 2, failureThreshold: 60}
           livenessProbe: {httpGet: {path: /console.svg, port: console}, timeoutSeconds: 5, failureThreshold: 6}

@@ -71,7 +71,7 @@ def db_downgrade(
     """Roll back the schema to an earlier version, keeping every game. Stop all processes first.
 
     The command lists what it will delete and asks for confirmation; without a terminal, add --yes. It then saves a
-    backup in BACKUP_DIR, or else beside a SQLite database or in the data folder.
+    backup in BACKUP_DIR. If that is `off`, the backup goes beside a SQLite database, or else into the data folder.
 
     If `deploy` installed the bot as a systemd service, you do not need this command to undo the last upgrade. Run
     `deploy --rollback`, which returns to the previous build and downgrades the database if necessary.
@@ -189,7 +189,7 @@ def backup(
 ) -> None:
     """Back up the database to a file. Safe while the bot is running.
 
-    For daily backups, set BACKUP_DIR instead.
+    A running bot also takes a backup every day, in BACKUP_DIR.
     """
     settings = load_admin_settings()
     from rich.filesize import decimal

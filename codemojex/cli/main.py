@@ -271,6 +271,7 @@ def _use_settings_file(context: typer.Context, env_file: Path) -> None:
 
 def _run(*, upgrade: bool = False, set_up: bool = False, **roles: bool) -> None:
     from codemojex.process.alerts import load_with_alerts
+    from codemojex.process.right_database import has_backup_catalog
     from codemojex.process.run import Roles, run
 
     try:
@@ -278,10 +279,8 @@ def _run(*, upgrade: bool = False, set_up: bool = False, **roles: bool) -> None:
     except CommandError:
         settings = runtime.run(lambda: load_with_alerts(load_settings, Roles(**roles).main))
     upgrade = upgrade and settings.database_url is None  # never auto-upgrade a database that may be shared
-    if set_up:
-        settings = setup.turn_on_backups(settings)
     # If the bot ran before, an empty database means lost data, even if this folder has no backup of it.
-    create = set_up and not setup.has_backup_catalog(settings)
+    create = set_up and not has_backup_catalog(settings)
     runtime.run(lambda: run(settings, Roles(**roles), upgrade=upgrade, create=create))
 
 
@@ -321,9 +320,7 @@ def notifier() -> None:
 def up(
     set_up: Annotated[
         bool,
-        typer.Option(
-            "--setup", help="Turn on daily backups and create a new database's tables, as `init` does."
-        ),
+        typer.Option("--setup", help="Create the tables if DATABASE_URL names a new database."),
     ] = False,
 ) -> None:
     """Run all roles in one process. Only a bot token is required.

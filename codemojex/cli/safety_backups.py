@@ -22,6 +22,8 @@ def back_up_before(action: str, settings: Settings, url: str, label: str) -> Pat
         StoreError: no backup was written.
     """
     sqlite_file = sqlite_path(database_url(url))
+    if settings.backup_dir is None:
+        settings.make_home()  # with external servers, nothing else may have created the default folder's parent
     folder = settings.backup_folder or (sqlite_file.parent if sqlite_file else settings.make_home())
     file = folder.absolute() / f"before-{action}-{label}-{datetime.now(UTC):%Y%m%dT%H%M%S.%f}.backup"
     try:

@@ -36,6 +36,7 @@ def _show_effective(current_settings: Settings, as_json: bool) -> None:
     values = current_settings.model_dump() | {
         "codemojex_home": current_settings.home,
         "database_url": current_settings.store_url,
+        "backup_dir": current_settings.backup_dir or current_settings.default_backup_folder,
     }
     entries = {
         name: {

@@ -1,4 +1,4 @@
-"""The `init` command, and the steps that `up --setup` takes in its place."""
+"""The `init` command."""
 
 from __future__ import annotations
 
@@ -12,7 +12,6 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
-import structlog
 import typer
 from pydantic import SecretStr
 
@@ -25,7 +24,7 @@ from codemojex.cli.redaction import redact_url
 from codemojex.cli.time_zone import offer_time_zone
 from codemojex.concurrency import runtime
 from codemojex.config.comments import is_comment
-from codemojex.config.env_file import EnvFile, EnvFileError
+from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
 from codemojex.config.secret_files import FILE_VARIABLES
 from codemojex.config.settings import VARIABLE_NAMES, BadSettings, Settings, read_settings, settings_file
@@ -36,13 +35,12 @@ if TYPE_CHECKING:
 
     from codemojex.process.right_database import Diagnosis
 
-log = structlog.get_logger(__name__)
-
 MAX_TOKEN_LENGTH = 1_024
 
 _PICTURE = Path(__file__).parents[1] / "bot" / "profile_picture.png"
 _TOKEN_PATTERN = re.compile(r"[0-9]+:[A-Za-z0-9_-]+")
-_DEFAULT_RETENTION_DAYS = {"NOTICES_KEPT_DAYS": "14", "GAMES_KEPT_DAYS": "90", "POISON_KEPT_DAYS": "14"}
+# Games are not listed, because a new database may be about to receive years of them from `restore` or `db copy`.
+_DEFAULT_RETENTION_DAYS = {"NOTICES_KEPT_DAYS": "14", "POISON_KEPT_DAYS": "14"}
 
 _FILE_HEADER = """\
 # Settings for codemojex. Run `codemojex settings` for the full list.
@@ -68,7 +66,7 @@ def init(
     """Set up a bot: write `.env`, create the database and run the checks.
 
     Settings from the environment are saved too, so that later commands use the same servers.
-    Existing lines are kept. Daily backups are turned on and, for a new database, retention periods are added.
+    Existing lines are kept. For a new database, retention periods are added for sent messages and failed updates.
     If another bot uses the default data folder, this bot gets its own.
     """
     from codemojex.cli.doctor.checks import run_checks
@@ -89,11 +87,11 @@ def init(
     start_logs(settings)
     added_values: dict[str, str] = {}
     try:
-        diagnosis = runtime.run(lambda: _diagnose(settings, file, saved_values))
+        diagnosis = runtime.run(lambda: _diagnose(settings, saved_values))
         if not diagnosis.loss and (folder := runtime.run(lambda: _make_separate_home_if_needed(settings))):
             settings = settings.model_copy(update={"codemojex_home": folder})
             added_values["CODEMOJEX_HOME"] = str(folder)
-            diagnosis = runtime.run(lambda: _diagnose(settings, file, saved_values))
+            diagnosis = runtime.run(lambda: _diagnose(settings, saved_values))
         previous_url = diagnosis.previous_url and redact_url(diagnosis.previous_url)
         if diagnosis.loss and not previous_url:
             raise diagnosis.loss
@@ -103,7 +101,6 @@ def init(
     except (StoreError, BadSettings):
         file.update(changes)  # so that the next attempt does not ask for the token again
         raise
-    added_values |= backup_setting(file, settings)
     # Write everything at once, and before creating the database. After an interruption it would no longer count as new.
     if changes or added_values:
         file.update(changes | added_values)
@@ -241,48 +238,14 @@ async def _make_separate_home_if_needed(settings: Settings) -> Path | None:
     return data_folder.make_subfolder(home, settings.bot_id)
 
 
-async def _diagnose(settings: Settings, file: EnvFile, saved_values: Mapping[str, str]) -> Diagnosis:
-    """Compare the database with the backups that `init` turns on, and with the databases that were used before."""
+async def _diagnose(settings: Settings, saved_values: Mapping[str, str]) -> Diagnosis:
+    """Compare the database with the backups, and with the databases that were used before."""
     from codemojex.process.right_database import diagnose
 
     saved_home = Path(saved_values.get("CODEMOJEX_HOME", settings.home))
     default_url = settings.model_copy(update={"database_url": None, "codemojex_home": saved_home}).store_url
     previous_urls = [url for url in (saved_values.get("DATABASE_URL"), default_url) if url]
-    return await diagnose(_with_backups(settings, backup_setting(file, settings)), previous_urls)
-
-
-def backup_setting(file: EnvFile, settings: Settings) -> dict[str, str]:
-    """Return the setting that turns on daily backups, or nothing if BACKUP_DIR is present."""
-    return _absent(file, {"BACKUP_DIR": str(settings.default_backup_folder)})
-
-
-def turn_on_backups(settings: Settings) -> Settings:
-    """Save `backup_setting` in the settings file, where commands such as `doctor` find it too, and apply it."""
-    if settings.backup_dir is not None:
-        return settings
-    try:
-        file = _open_settings_file()
-        if values := backup_setting(file, settings):
-            file.update(values)
-            return _with_backups(settings, values)
-    except (EnvFileError, BadSettings) as error:
-        log.warning(
-            "daily backups are off; set BACKUP_DIR", event_key="startup.backups_off", error=str(error)
-        )
-    return settings
-
-
-def _with_backups(settings: Settings, values: Mapping[str, str]) -> Settings:
-    """Apply the result of `backup_setting`."""
-    return settings.model_copy(update={"backup_dir": Path(values["BACKUP_DIR"])}) if values else settings
-
-
-def has_backup_catalog(settings: Settings) -> bool:
-    """Return whether this bot has run with its BACKUP_DIR before."""
-    from codemojex.upkeep.backups.catalog import catalog_file
-
-    folder, bot_id = settings.backup_folder, settings.bot_id
-    return folder is not None and bot_id is not None and os.path.exists(catalog_file(folder, bot_id))
+    return await diagnose(settings, previous_urls)
 
 
 def _absent(file: EnvFile, values: Mapping[str, str]) -> dict[str, str]:
@@ -296,6 +259,4 @@ def _describe_added_values(values: Mapping[str, str]) -> Iterator[str]:
         yield f"Another bot uses the default data folder: wrote CODEMOJEX_HOME={values['CODEMOJEX_HOME']}."
     if periods := [f"{name}={values[name]}" for name in _DEFAULT_RETENTION_DAYS if name in values]:
         yield f"New database: wrote {', '.join(periods)}."
-        yield "Older data will be deleted. Set these to 0 to keep everything."
-    if "BACKUP_DIR" in values:
-        yield f"Daily backups are on: wrote BACKUP_DIR={values['BACKUP_DIR']}."
+        yield "Older sent messages and failed updates will be deleted. Set these to 0 to keep them."

@@ -103,8 +103,11 @@ def _check_folder(value: Path) -> Path:
     return value
 
 
-def _check_optional_folder(value: Path | None) -> Path | None:
-    return None if value is None else _check_folder(value)
+def _parse_backup_dir(value: object) -> Path | Literal["off"] | None:
+    """Read the word `off` before it becomes a path, so that `./off` can still name a folder."""
+    if isinstance(value, str) and value.lower() == "off":
+        return "off"
+    return None if value is None else _check_folder(Path(str(value)))
 
 
 def _parse_chat_id(value: object) -> object:
@@ -329,7 +332,7 @@ class Settings(BaseSettings):
     games_kept_days: Retention = Field(0, ge=0, le=36_500)
     poison_kept_days: Retention = Field(0, ge=0, le=36_500)
 
-    backup_dir: Annotated[Path | None, AfterValidator(_check_optional_folder)] = None
+    backup_dir: Annotated[Literal["off"] | Path | None, BeforeValidator(_parse_backup_dir)] = None
     backups_kept: Retention = Field(7, ge=1, le=3_650)
 
     operator_chat_id: Annotated[int | None, BeforeValidator(_parse_chat_id)] = None
@@ -420,12 +423,14 @@ class Settings(BaseSettings):
 
     @property
     def backup_folder(self) -> Path | None:
-        """BACKUP_DIR as an absolute path with `~` expanded; None if daily backups are off."""
-        return None if self.backup_dir is None else self.backup_dir.expanduser().absolute()
+        """The folder of the daily backups, as an absolute path with `~` expanded; None if BACKUP_DIR is `off`."""
+        if self.backup_dir == "off":
+            return None
+        return (self.backup_dir or self.default_backup_folder).expanduser().absolute()
 
     @property
     def default_backup_folder(self) -> Path:
-        """The BACKUP_DIR that `init`, `deploy` and `up --setup` write if there is none."""
+        """The folder of the daily backups if BACKUP_DIR is unset."""
         return self.home.absolute() / "backups"
 
     @property

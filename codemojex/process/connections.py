@@ -110,8 +110,9 @@ async def load_claimant(settings: Settings) -> Claimant:
 
 
 async def with_own_folder(settings: Settings, *, webhook: bool = False, create: bool = True) -> Settings:
-    """Return settings with ``home`` set to this bot's own data folder, if it needs one. The database stays the same.
+    """Return settings with ``home`` set to this bot's own data folder, if it needs one.
 
+    The database and the backups stay where they are, so that commands find them without knowing that folder.
     Call this before opening the queue server, except for a simulated bot, whose id changes at each start.
 
     Args:
@@ -128,7 +129,8 @@ async def with_own_folder(settings: Settings, *, webhook: bool = False, create: 
         folder = data_folder.locate(settings.home, claimant) or settings.home
     if folder == settings.home:
         return settings
-    return settings.model_copy(update={"codemojex_home": folder, "database_url": settings.store_url})
+    pinned = {"database_url": settings.store_url, "backup_dir": settings.backup_folder or "off"}
+    return settings.model_copy(update={"codemojex_home": folder, **pinned})
 
 
 async def check_queues(settings: Settings, claimant: Claimant, names: Collection[str] | None = None) -> None:

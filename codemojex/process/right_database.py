@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import os
 import shlex
 import time
 from collections.abc import Sequence
@@ -88,6 +89,12 @@ async def diagnose(settings: Settings, previous_urls: Sequence[str] | None = Non
         loss = _describe_loss(settings, candidates, outdated)
         return Diagnosis(loss, mismatches, None if has_left else previous_url)
     return Diagnosis(None, mismatches, None if outdated else previous_url)
+
+
+def has_backup_catalog(settings: Settings) -> bool:
+    """Return whether this bot has run with its backup folder before."""
+    folder, bot_id = settings.backup_folder, settings.bot_id
+    return folder is not None and bot_id is not None and os.path.exists(catalog_file(folder, bot_id))
 
 
 def find_earlier_mismatch(settings: Settings, url: str) -> Mismatch | None:

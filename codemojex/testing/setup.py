@@ -131,6 +131,7 @@ def _build_settings(setup: Setup, servers: Servers, telegram: LocalTelegram) -> 
         "guess_queue": servers.queue,
         "notify_queue": f"{servers.queue}.notify",
         "codemojex_home": servers.home,
+        "backup_dir": "off",
         "guesses_per_second": 0.0,  # tests type faster than people
         "acts_per_second": 0.0,
         "miniapp_url": _MINIAPP_URL if setup.miniapp else None,

@@ -106,7 +106,7 @@ async def test_copy_prints_a_command_that_brings_the_real_game_back(bot, owner):
 @on_default_database
 async def test_copy_without_a_backup_folder_saves_the_game_beside_the_target(bot):
     output = await bot.run(
-        "db", "copy", "--replace", "--json", bot.url, BACKUP_DIR="", **source_of(bot, TEST_BOT)
+        "db", "copy", "--replace", "--json", bot.url, BACKUP_DIR="off", **source_of(bot, TEST_BOT)
     )
 
     [file] = bot.home.glob(f"before-copy-{bot.id}-*.backup")

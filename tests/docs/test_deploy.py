@@ -82,7 +82,7 @@ def test_probes_use_real_ports_and_paths():
 def test_deployed_console_requires_a_token():
     # The console listens beyond loopback, which makes it require a token.
     (container,) = [each for each in CONTAINERS if each["name"] == "console"]
-    (token, _) = container["env"]
+    token, *_ = container["env"]
     (service,) = [each for each in RESOURCES if each["kind"] == "Service"]
     compose_service = SERVICES["console"]
 
@@ -156,6 +156,14 @@ def test_backups_go_to_a_volume_that_the_image_user_can_write():
     assert {"name": "backups", "mountPath": "/backups"} in container["volumeMounts"]
     assert pod["volumes"][0]["persistentVolumeClaim"]["claimName"] == claim["metadata"]["name"]
     assert is_command(container["command"][-1].partition("codemojex ")[2].split())
+
+
+def test_pods_without_a_disk_neither_take_nor_monitor_daily_backups():
+    pods = [each["spec"]["template"]["spec"] for each in RESOURCES if each["kind"] == "Deployment"]
+
+    assert [{"name": "BACKUP_DIR", "value": "off"} in pod["containers"][0]["env"] for pod in pods] == [
+        True
+    ] * 4
 
 
 def test_the_guide_creates_each_role_once():

@@ -185,7 +185,8 @@ def test_a_failed_backup_is_a_warning_with_its_reason(folder):
 
 
 async def test_doctor_only_notes_that_backups_are_off(tmp_path):
-    findings = {finding.what: finding for finding in await check_files(settings(codemojex_home=tmp_path))}
+    findings = await check_files(settings(codemojex_home=tmp_path, backup_dir="off"))
+    findings = {finding.what: finding for finding in findings}
     assert (findings["backups"].level, "BACKUP_DIR" in findings["backups"].cure) == (Level.NOTE, True)
 
 

@@ -100,7 +100,6 @@ ADVICE = {
     "settings.unknown_in_file": "Check the spelling; `meant` has the closest setting.",
     "settings.unset_reference": "Set the variable, or write the value itself on the line in `at`.",
     "startup.alert_unsaved": "Correct the cause in `error`, and check that `CODEMOJEX_HOME` is writable.",
-    "startup.backups_off": "Set `BACKUP_DIR` in the environment, and restart.",
     "startup.telegram_unreachable": "Check the network, or `TELEGRAM_API_URL`.",
     "startup.waiting_for_bot": "Start the bot with the same settings, or set `TELEGRAM_TOKEN` for this worker.",
     "sweep.dead_removed": "Normal after a restore. Otherwise check whether two deployments share a queue.",

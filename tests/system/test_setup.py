@@ -112,9 +112,9 @@ async def test_init_enables_retention_for_a_new_database_and_says_so(init, short
 
     done = await run(TELEGRAM_TOKEN=token, NOTICES_KEPT_DAYS="0")
 
-    assert _retention(short_folder) == ["0", "90", "14"]
-    assert "GAMES_KEPT_DAYS=90, POISON_KEPT_DAYS=14" in done.stdout
-    assert "keeping sent messages forever, games for 90 days" in done.stdout
+    assert _retention(short_folder) == ["0", None, "14"]
+    assert "wrote POISON_KEPT_DAYS=14" in done.stdout
+    assert "keeping sent messages forever, games forever" in done.stdout
 
 
 async def test_init_interrupted_after_creating_the_database_has_saved_every_setting(
@@ -130,8 +130,7 @@ async def test_init_interrupted_after_creating_the_database_has_saved_every_sett
     monkeypatch.setattr(revision, "upgrade", upgrade_then_interrupt)
 
     assert (await run(TELEGRAM_TOKEN=token)).returncode == 130
-    assert _retention(short_folder) == ["14", "90", "14"]
-    assert dotenv_values(short_folder / ".env")["BACKUP_DIR"] == f"{short_folder}/backups"
+    assert _retention(short_folder) == ["14", None, "14"]
 
 
 async def test_init_offers_alerts_only_if_it_asked_for_the_token(init, monkeypatch):
@@ -145,14 +144,6 @@ async def test_init_offers_alerts_only_if_it_asked_for_the_token(init, monkeypat
     await run()
 
     assert offers == [token]
-
-
-async def test_init_keeps_backups_off_if_the_setting_is_empty(init, short_folder):
-    token, run = init
-    (short_folder / ".env").write_text("BACKUP_DIR=\n")
-
-    assert (await run(TELEGRAM_TOKEN=token)).returncode == 0
-    assert dotenv_values(short_folder / ".env")["BACKUP_DIR"] == ""
 
 
 async def test_init_saves_the_token_if_the_database_is_unavailable(init, short_folder):

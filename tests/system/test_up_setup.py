@@ -6,9 +6,7 @@ import asyncio
 from collections.abc import AsyncIterator
 
 import pytest
-from dotenv import dotenv_values
 
-from codemojex.cli.settings import env_template
 from codemojex.store import revision
 from codemojex.upkeep.backups.catalog import catalog_file
 from tests.support.forks import Program
@@ -47,41 +45,25 @@ async def wait_for_backup_folder(bot: Deployment) -> None:
     await until(has_catalog, "the bot has prepared its backup folder")
 
 
-@pytest.mark.parametrize(
-    "settings",
-    [pytest.param(None, id="no file", marks=pytest.mark.smoke), pytest.param(env_template(), id="example")],
-)
-async def test_backups_are_turned_on_for_this_process_and_for_later_commands(bot, settings):
-    file, folder = bot.folder / ".env", bot.folder / "home/backups"
-    if settings:
-        file.write_text(settings)
-
+@pytest.mark.smoke
+async def test_backups_need_no_setting_and_no_settings_file_is_written(bot):
     await start(bot, "--setup")
 
     await wait_for_backup_folder(bot)
-    assert dotenv_values(file)["BACKUP_DIR"] == str(folder)
-    assert dotenv_values(file).get("GAMES_KEPT_DAYS", "0") == "0"
+    assert not (bot.folder / ".env").exists()
 
 
-@pytest.mark.parametrize("value", ["", "elsewhere"])
-@pytest.mark.parametrize("in_file", [True, False])
-async def test_backup_setting_of_the_operator_is_kept(bot, value, in_file):
-    file = bot.folder / ".env"
-    file.write_text(text := f"BACKUP_DIR={value}\n" if in_file else "")
-    bot.settings |= {} if in_file else {"BACKUP_DIR": value}
+async def test_bot_runs_although_its_backup_folder_cannot_be_created(bot):
+    (bot.folder / "home").mkdir(exist_ok=True)
+    (bot.folder / "home/backups").touch()
 
-    await start(bot, "--setup")
+    process = await start(bot)
 
-    assert file.read_text() == text
-    assert not (bot.folder / "home/backups").exists()
+    async def has_reported() -> bool:
+        return "backup.failed" in process.output
 
-
-async def test_bot_runs_with_a_warning_if_the_settings_cannot_be_saved(bot):
-    (bot.folder / ".env").mkdir()
-
-    process = await start(bot, "--setup")
-
-    assert "startup.backups_off" in process.output
+    await until(has_reported, "the failure is logged")
+    assert await asyncio.to_thread(process.stop) == 0
 
 
 async def test_tables_are_created_in_an_empty_database(bot, empty_postgres_url):

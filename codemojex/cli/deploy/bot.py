@@ -120,7 +120,7 @@ def live_processes(settings: Settings) -> list[Heartbeat]:
 def _has_relative_paths(settings: Settings) -> bool:
     scheme, _, database_path = settings.store_url.partition(":///")
     paths = [settings.home, settings.backup_dir, Path(database_path) if scheme.startswith("sqlite") else None]
-    return any(path and not path.expanduser().is_absolute() for path in paths)
+    return any(isinstance(path, Path) and not path.expanduser().is_absolute() for path in paths)
 
 
 @contextlib.contextmanager

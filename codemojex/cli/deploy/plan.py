@@ -29,7 +29,6 @@ from codemojex.cli.deploy.unit import (
     unit_path,
     writes_to,
 )
-from codemojex.cli.setup import backup_setting
 from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
 from codemojex.config.settings import Settings, read_settings
@@ -90,7 +89,7 @@ def make_plan(
     current = read_settings()
     if (bot_id := current.bot_id) is None:
         raise CommandError(f"{file.path} has no valid TELEGRAM_TOKEN. Run `codemojex init` first.")
-    new_values = bot.settings_to_pin(file, current) | backup_setting(file, current)
+    new_values = bot.settings_to_pin(file, current)
     manual_units = _manual_units(machine, file)
     service = _choose_service_name(machine, bot_id, file.path)
     state, old_unit = machine.state_of(service), machine.read(unit_path(service)) or ""
@@ -300,7 +299,7 @@ def _notes(
             f"`sudo systemctl disable --now {name}`; its players are in its own database."
         )
     if settings.backup_folder is None:
-        yield "Daily backups stay off, because BACKUP_DIR is empty."
+        yield "The bot takes no daily backups, because BACKUP_DIR is off."
     if domain and settings.webhook_url and _https_host(settings.webhook_url) != domain:
         yield f"WEBHOOK_URL is not on https://{domain}/, so your own proxy must keep forwarding it."
     if domain and machine.root is None:

@@ -22,7 +22,7 @@ async def check_files(settings: Settings) -> list[Finding]:
     now = datetime.now(UTC)
     backups = backup_finding(read_status(settings, now), now)
     if backups.seen == OFF:
-        backups = Finding("backups", Level.NOTE, OFF, "set BACKUP_DIR to a folder for daily backups")
+        backups = Finding("backups", Level.NOTE, OFF, "remove BACKUP_DIR=off for daily backups")
     return [*disk_findings(settings), backups, *open_file_findings(settings, file_shares())]
 
 

@@ -116,7 +116,9 @@ def backup_finding(status: BackupStatus, now: datetime) -> Finding:
     if status.failure:
         detail = f"{detail}; the last attempt reported: {status.failure.reason}"
         fix = "remove that cause; " + (
-            "the bot then tries again by itself" if status.folder else "or set BACKUP_DIR for daily backups"
+            "the bot then tries again by itself"
+            if status.folder
+            else "or remove BACKUP_DIR=off for daily backups"
         )
     if status.is_overdue:
         return Finding("backups", Level.FAILED, detail, fix)

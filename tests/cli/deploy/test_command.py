@@ -40,7 +40,7 @@ def test_deploy_keeps_other_sites_and_is_safe_to_repeat(server):
     assert (state.is_enabled, state.is_ready) == (True, True)
     settings = dotenv_values(server.folder / ".env")
     assert settings["MINIAPP_URL"] == f"https://{DOMAIN}/"
-    assert settings["BACKUP_DIR"] == str(server.folder / "data/backups")
+    assert "BACKUP_DIR" not in settings
     assert "WEBHOOK_URL" not in settings
 
 

@@ -99,7 +99,7 @@ async def test_child_does_not_outlive_the_bot(children, start, sqlite_url):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("database_url", ["sqlite"], indirect=True)
-async def test_only_a_real_bot_with_a_backup_folder_takes_backups(deployment, tmp_path):
+async def test_a_real_bot_takes_backups_unless_they_are_off(deployment):
     async def has_part(roles, overrides, **options):
         values = {name.lower(): value for name, value in deployment.environment.items()}
         async with AsyncExitStack() as stack:
@@ -108,18 +108,18 @@ async def test_only_a_real_bot_with_a_backup_folder_takes_backups(deployment, tm
         assert ("daily check" in names) == (roles.bot and not overrides.simulated)
         return "backups" in names
 
-    assert await has_part(Roles(bot=True), Overrides(), backup_dir=tmp_path)
-    assert not await has_part(Roles(bot=True), Overrides())
-    assert not await has_part(Roles(bot=True), Overrides(simulated=True), backup_dir=tmp_path)
-    assert not await has_part(Roles(notifier=True), Overrides(), backup_dir=tmp_path)
+    assert await has_part(Roles(bot=True), Overrides())
+    assert not await has_part(Roles(bot=True), Overrides(), backup_dir="off")
+    assert not await has_part(Roles(bot=True), Overrides(simulated=True))
+    assert not await has_part(Roles(notifier=True), Overrides())
 
 
 def test_cron_backup_creates_its_folder_or_its_failure_is_reported(sqlite_url, tmp_path):
     def back_up():
-        done = run_codemojex("backup", "var/backups/Mon.backup", home=tmp_path, DATABASE_URL=sqlite_url)
-        return done.returncode, read_status(
-            Settings(None, codemojex_home=tmp_path), datetime.now(UTC)
-        ).failure
+        variables = {"DATABASE_URL": sqlite_url, "BACKUP_DIR": "off"}
+        done = run_codemojex("backup", "var/backups/Mon.backup", home=tmp_path, **variables)
+        settings = Settings(None, codemojex_home=tmp_path, backup_dir="off")
+        return done.returncode, read_status(settings, datetime.now(UTC)).failure
 
     code, failure = back_up()
     assert (code, (tmp_path / "var").exists()) == (1, False)
