@@ -21,6 +21,7 @@ from ..errors import EmqError, LeaseLost
 from ..results import Again, Dead, Later, Result, described
 from ..worker.fates import Fate, fate_of
 from ..worker.integrations.django_state import with_own_state
+from ..worker.running.interruptions import was_interrupted
 from ..worker.slots import start_with
 from ..worker.tasks.handler import cannot_run
 from ..worker.tasks.runner import Runner
@@ -179,7 +180,7 @@ class Execution:
 
     def _fail(self, error: BaseException) -> None:
         record, fate = self._record, fate_of(self._job, error)
-        if fate is Fate.POSTPONED:
+        if fate is Fate.POSTPONED or was_interrupted(self._job, error):
             record.attempts.pop()
             return
         if not isinstance(error, Again | Dead):

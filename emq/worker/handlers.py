@@ -32,6 +32,7 @@ from ..support.signatures import accepts
 from .fates import Fate, fate_of
 from .integrations.flask_contexts import in_own_context
 from .options import Middleware
+from .running.interruptions import Interrupted, was_interrupted
 
 log: logging.Logger = logging.getLogger("emq.worker")
 log.addFilter(sanitize_record)  # a handler's error often quotes its payload
@@ -184,14 +185,27 @@ def require_middleware(middleware: object, name: str) -> None:
 def _outcome_for_error(
     error: BaseException, jobs: Sequence[HeldJob], delay_of: Callable[[HeldJob], int] | None = None
 ) -> Outcome:
-    """Return the outcome for a handler's exception. Re-raise a Ctrl-C or a cancellation of the task."""
+    """Return the outcome for a handler's exception. Re-raise a Ctrl-C or a cancellation of the task.
+
+    Raises:
+        Interrupted: the worker's shutdown may have caused the exception.
+    """
     _strip_worker_frames(error)
+    if _must_propagate(error):
+        raise error
+    if any(was_interrupted(job, error) for job in jobs):
+        log.warning(
+            "the handler of %s failed after a stop signal or the closing of the worker's output; "
+            "releasing it without using an attempt",
+            describe_jobs(jobs),
+            exc_info=error,
+            extra={"event_key": "emq.worker.handler_interrupted"},
+        )
+        raise Interrupted
     if isinstance(error, Again | Dead) and (error.__cause__ or error.__context__):
         error.traceback = error.traceback or format_traceback(error)
     if isinstance(error, Again | Later | Dead):
         return error
-    if _must_propagate(error):
-        raise error
     if not isinstance(error, Exception):
         log.error(
             "the handler of %s raised %s, which does not stop the worker",

@@ -215,6 +215,7 @@ ADVICE = {
     "emq.worker.handler_abandoned": "Let `asyncio.CancelledError` propagate out of the task.",
     "emq.worker.hook_malformed": "Another client wrote that payload. Let it use `on_dead=`, or omit the member.",
     "emq.worker.handler_failed": "Nothing, if a retry succeeds. Otherwise fix the error in the traceback.",
+    "emq.worker.handler_interrupted": "Nothing. The next worker runs the job again.",
     "emq.worker.heartbeat_refused": "Let the account write and expire the queue's `journal:*` keys.",
     "emq.worker.internal_error": _BUG,
     "emq.worker.isolating": "This job may be crashing workers. Check its memory use, and consider `process=True`.",

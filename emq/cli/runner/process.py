@@ -25,6 +25,7 @@ from ...support.output import escape_unencodable, outlive_terminal, print_prompt
 from ...sync.direct import one_line_per_producer
 from ...worker.integrations.django_caches import warn_of_shared_caches
 from ...worker.options import WorkerOptions
+from ...worker.running import interruptions
 from ...worker.running.finishing import Finishing
 from ...worker.slots import has_busy_threads
 from ...worker.worker import Worker
@@ -89,7 +90,10 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
             exit_now(1)  # the stuck handler's job is back in the queue, so its thread must not run any longer
         return totals
 
-    with serving_liveness(config.liveness, lambda: watchdog.stuck):
+    with (
+        serving_liveness(config.liveness, lambda: watchdog.stuck),
+        interruptions.recognizing(reruns_single_attempts=config.rerun_interrupted),
+    ):
         return asyncio.run(main())
 
 

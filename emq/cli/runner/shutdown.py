@@ -15,6 +15,7 @@ from typing import NoReturn
 
 from ...support.background import call_on
 from ...support.signals import Handler, hangup_would_kill, killing_handler
+from ...worker.running.interruptions import note_stop_signal
 
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
@@ -53,6 +54,7 @@ class Shutdown:
                 signal.signal(signum, killing_handler())
                 os.kill(os.getpid(), signum)
                 return
+            note_stop_signal()
             if self._escalate and signum in STOP_SIGNALS:
                 restore_default_signals()
             if start_deadline:

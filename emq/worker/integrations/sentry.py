@@ -15,6 +15,7 @@ from ...queue.dead_letter_log import task_name
 from ...results import Again
 from ..fates import Fate, fate_of
 from ..options import Middleware
+from ..running.interruptions import was_interrupted
 
 IS_REPORTED = "emq_is_reported"
 """The attribute that marks another library's log record as being about a dead letter, which has its event already."""
@@ -52,6 +53,8 @@ async def _report_errors(given: Any, call_next: Callable[[Any], Awaitable[object
         except LeaseLost:
             raise
         except (Exception, SystemExit, KeyboardInterrupt) as error:
+            if any(was_interrupted(job, error) for job in jobs):
+                raise
             dying_ids = [job.id for job in jobs if fate_of(job, error) is Fate.DEAD]
             if dying_ids and (not isinstance(error, Again) or error.__cause__ or error.__context__):
                 sentry_sdk.capture_exception(error)

@@ -33,6 +33,7 @@ from ..settling.completer import Completer
 from ..settling.endings import Ending, Postponed, Release
 from ..settling.settler import Overdue, Settler
 from ..slots import Slot, SlotPool
+from .interruptions import Interrupted
 from .tally import Tally
 
 CANCEL_TIMEOUT_S = 1.0
@@ -379,7 +380,11 @@ class Dispatcher:
             jobs = [job for job in jobs if job.lease.held]
         if call.timeout_s < math.inf:
             call.set_timer(call.timeout_s, self._time_out, slot)
-        return await self._work(jobs) if jobs else {}
+        try:
+            return await self._work(jobs) if jobs else {}
+        except Interrupted:
+            call.override = call.override or Release.INTERRUPTED
+            return {}
 
     async def _start_with(self, slot: Slot, first_checkpoint: Awaitable[bool]) -> None:
         """Implement `emq.worker.slots.start_with`.

@@ -1,4 +1,4 @@
-"""SIGHUP stops a worker gracefully, but only where it would otherwise kill it."""
+"""SIGHUP stops a worker gracefully where it would otherwise kill it, and a closed terminal costs no job an attempt."""
 
 from __future__ import annotations
 
@@ -8,18 +8,23 @@ import json
 import os
 import signal
 import sys
+import time
 from types import SimpleNamespace
 
 import pytest
 
 import emq
 from emq.cli.runner.shutdown import Shutdown, keeping_process
+from emq.results import Unrunnable
+from emq.support import output
 from emq.support.output import outlive_terminal
 from emq.support.signals import hangup_would_kill
+from emq.testing import held_job
+from emq.worker.running import interruptions
 from tests.emq.control.work_command import WITHIN_S, Running, Work
 
 TASKS = """
-import asyncio, contextlib, multiprocessing, os, pathlib, signal, sys, time
+import asyncio, contextlib, multiprocessing, os, pathlib, signal, subprocess, sys, time
 import emq
 
 def reopen(*_):
@@ -50,6 +55,15 @@ def charge() -> None:
         fork.start()
         fork.join()
         assert fork.exitcode == -signal.SIGHUP
+
+CONVERT = "echo $$; until [ -e paid ]; do sleep 0.01; done; echo converted"
+ATTEMPTS = int(os.environ.get("ATTEMPTS", 2))
+
+@app.task(name="convert", queue=os.environ["QUEUE"], attempts=ATTEMPTS, backoff=emq.fixed(ms=0))
+def convert(job: emq.SyncJob) -> None:
+    if not job.is_last_attempt:
+        raise ConnectionError
+    subprocess.run(["sh", "-c", CONVERT], check=True)
 """
 
 
@@ -136,11 +150,118 @@ async def test_a_task_that_prints_finishes_after_its_terminal_has_closed(work, j
     assert (counts.waiting, counts.active, counts.dead) == (0, 0, 0)
 
 
+async def start_piped(work: Work, jobs: emq.Queue, task: str, *flags: str, **variables: str):
+    """Start a worker as a shell does in ``emq work | tee``. Return it and its pipe, once the task has printed."""
+    (work.folder / "billing.py").write_text(TASKS)
+    work.environment |= {"QUEUE": jobs.name, **variables}
+    await jobs.enqueue(emq.mint("JOB"), json.dumps({"task": task, "arguments": {}}))
+    reader, writer = os.pipe()
+    command = [sys.executable, "-m", "emq", "work", "billing:app", *flags]
+    process = await asyncio.create_subprocess_exec(
+        *command, cwd=work.folder, env=work.environment, stdout=writer, stderr=writer, process_group=0
+    )
+    work.started.append(Running(process))
+    os.close(writer)
+    pipe = os.fdopen(reader)
+    await asyncio.to_thread(next, (line for line in pipe if line.strip().isdigit()))
+    return process, pipe
+
+
+@pytest.mark.slow
+async def test_a_task_that_prints_finishes_after_the_reader_of_its_pipe_has_ended(work, jobs):
+    process, pipe = await start_piped(work, jobs, "charge", IN_TERMINAL="1")
+
+    pipe.close()
+    os.killpg(process.pid, signal.SIGHUP)
+    (work.folder / "paid").touch()
+
+    assert await asyncio.wait_for(process.wait(), WITHIN_S) == 0
+    assert (await jobs.counts()).completed == 1
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize(
+    ("signum", "attempts", "flags", "expected"),
+    [
+        (signal.SIGHUP, "2", [], (1, 0)),
+        (signal.SIGINT, "2", [], (1, 0)),
+        (signal.SIGTERM, "2", [], (1, 0)),
+        (signal.SIGHUP, "1", ["--rerun-interrupted"], (1, 0)),
+        (signal.SIGHUP, "1", [], (0, 1)),
+    ],
+    ids=["hangup", "Ctrl-C", "systemd", "rerun", "at most once"],
+)
+async def test_the_next_worker_completes_a_last_attempt_whose_subprocess_the_signal_killed(
+    work, jobs, signum, attempts, flags, expected
+):
+    process, pipe = await start_piped(work, jobs, "convert", *flags, ATTEMPTS=attempts)
+
+    with pipe:
+        os.killpg(process.pid, signum)
+        assert await asyncio.wait_for(process.wait(), WITHIN_S) == 0
+    (work.folder / "paid").touch()
+    await work("billing:app", "--until-empty", *flags)
+
+    counts = await jobs.counts()
+    assert (counts.completed, counts.dead) == expected
+    assert all("CalledProcessError" in letter.reason for letter in await jobs.dead_letters.browse())
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize("flags", [[], ["--processes=1"]], ids=["alone", "supervised"])
+async def test_a_subprocess_that_dies_of_the_closed_output_before_any_signal_costs_no_attempt(
+    work, jobs, flags
+):
+    process, pipe = await start_piped(work, jobs, "convert", "--until-empty", *flags)
+
+    pipe.close()
+    (work.folder / "paid").touch()
+
+    assert await asyncio.wait_for(process.wait(), WITHIN_S) == 0
+    assert (await jobs.counts()).completed == 1
+
+
+@pytest.mark.parametrize(
+    ("error", "attempt", "expected"),
+    [
+        (OSError(), 1, True),
+        (emq.Again(), 2, True),
+        (emq.Again(delay_ms=60_000), 1, False),
+        (emq.Later(0), 2, False),
+        (emq.Dead("no such order"), 1, False),
+        (Unrunnable("unknown task"), 2, False),
+    ],
+)
+def test_after_a_signal_a_handler_s_own_choice_of_outcome_still_applies(error, attempt, expected):
+    job = held_job(attempt=attempt, max_attempts=2)
+
+    with interruptions.recognizing(reruns_single_attempts=False):
+        assert not interruptions.was_interrupted(job, error)
+        interruptions.note_stop_signal()
+        assert interruptions.was_interrupted(job, error) == expected
+
+    assert not interruptions.was_interrupted(job, error)
+
+
+def test_a_closed_output_excuses_only_one_run_of_a_job_and_only_for_a_while(monkeypatch):
+    job = held_job(max_attempts=2)
+    monkeypatch.setattr(interruptions, "output_closed_at", time.monotonic)
+
+    with interruptions.recognizing(reruns_single_attempts=False):
+        runs = [job, job, job._replace(token=job.token + 1)]
+        assert [interruptions.was_interrupted(run, OSError()) for run in runs] == [True, True, False]
+        monkeypatch.setattr(interruptions, "output_closed_at", lambda: time.monotonic() - 60)
+        assert not interruptions.was_interrupted(held_job(max_attempts=2), OSError())
+
+
 @pytest.mark.skipif(sys.platform != "linux", reason="needs /dev/full")
 def test_a_write_that_fails_for_another_reason_still_raises(monkeypatch):
     with open("/dev/full", "wb", buffering=0) as device, monkeypatch.context() as patch:
         for name in ("stdout", "stderr"):
             patch.setattr(sys, name, SimpleNamespace(buffer=device, fileno=device.fileno))
+        patch.setattr(output, "_watched_fds", set())
         outlive_terminal()
 
         with pytest.raises(OSError, match=rf"Errno {errno.ENOSPC}\b"):
