@@ -173,6 +173,9 @@ _TYPED_CODE = re.compile(
     rf"\s*(?=\w*[S-Z]|\w*[0-9][A-R]|\w*[A-R][0-9])([{CODE_ALPHABET}]{{{CODE_LENGTH}}})\s*",
     re.IGNORECASE | re.ASCII,
 )
+# Among other characters, a code must have both a letter and a digit, so that it cannot be an ordinary word.
+_MIXED_CODE = re.compile(rf"(?=.*[0-9])(?=.*[A-Z])[{CODE_ALPHABET}]{{{CODE_LENGTH}}}", re.IGNORECASE)
+_WORD = re.compile(r"[A-Za-z0-9]+")
 
 
 def pasted_payload(text: str) -> str | None:
@@ -182,9 +185,16 @@ def pasted_payload(text: str) -> str | None:
 
 
 def pasted_code(text: str) -> str | None:
-    """Return the room code in a pasted invitation link, or ``text`` itself if it looks like a code."""
-    payload, code_match = pasted_payload(text), _TYPED_CODE.fullmatch(text)
-    return parse_room_code(payload) if payload is not None else None if code_match is None else code_match[1]
+    """Return the room code in a message, if any. It may be in a link or a sentence, or be split as in "E8H KU3"."""
+    if (payload := pasted_payload(text)) is not None:
+        return parse_room_code(payload)
+    if (match := _TYPED_CODE.fullmatch(text)) is not None:
+        return match[1]
+    words: list[str] = _WORD.findall(text)
+    # A single character is not part of a split code: it numbers or spells a guess, as in "2. abcde".
+    if all(len(word) > 1 for word in words):
+        words.append("".join(words))
+    return next((word for word in words if len(word) == CODE_LENGTH and _MIXED_CODE.fullmatch(word)), None)
 
 
 def _link(bot: NamedBot, payload: str, app: bool) -> str:

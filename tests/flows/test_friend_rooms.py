@@ -61,6 +61,16 @@ async def test_a_room_is_joined_by_code_or_by_link(game, written):
     assert (await game.person("Ada")).saw(message_text("member-joined", name="Bo"))
 
 
+@pytest.mark.parametrize("written", ["{code}.", "{start} {end}", "/join {start} {end}.", "/join {spelled}"])
+async def test_a_code_is_understood_with_spaces_or_punctuation(game, written):
+    code = await create_room(game)
+    bo = await game.person("Bo")
+
+    await bo.says(written.format(code=code, start=code[:3], end=code[3:], spelled=" ".join(code)))
+
+    assert message_text("joined", code=code) in bo.last
+
+
 async def test_a_wrong_code_is_refused(game):
     bo = await game.person("Bo")
 

@@ -56,7 +56,7 @@ def join(turn: Turn) -> None:
     """Enter the room with the given code or link."""
     if not turn.args:
         raise NoSuchRoom("")
-    enter(turn, pasted_code(turn.args[0]) or turn.args[0])
+    enter(turn, pasted_code(" ".join(turn.args)) or pasted_code("".join(turn.args)) or turn.args[0])
 
 
 @command("leave", touches=Touches.OTHERS, order=120, in_groups=contests.offer_to_leave)

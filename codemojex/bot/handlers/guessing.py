@@ -108,7 +108,7 @@ def _reply_to_unknown_command(turn: Turn) -> None:
 
 
 def _try_enter_room(turn: Turn) -> bool:
-    """If the whole message is the code of an existing room, join that room and return True."""
+    """If the message holds the code of an existing room, join that room and return True."""
     code = pasted_code(turn.text)
     if code is None:
         return False
