@@ -18,7 +18,7 @@ BUILT  job:<id>     hash    the job, or its parent
        job:<id>:unsuccessful hash ignored or lost child -> its reason
        job:<id>:children hash child that has not completed -> its on_death and queue
        flow:outbox  list    signals for parents in other queues
-       events       channel one event for each ancestor that dies
+       events       channel unused, because a completed child fails no ancestor
        parents      zset    parents that wait for their children
        pending      zset    waiting jobs without a lane
        g:<group>:pending zset waiting jobs of a lane
@@ -128,6 +128,7 @@ local function notify_parent(id, result)
   if not signal_parent then
     -- Included only in this branch: the server redefines a script's functions on every call, and most jobs have no
     -- parent.
+    local database = '' -- A completed child fails no ancestor, so this script publishes no event.
     -- include: flow
     signal_parent = signal_ancestors
     -- include: ignore_full

@@ -10,6 +10,7 @@ ARGV   1 before     int     unix ms
        2 first      string  the eleven base62 digits of the lowest id of that time
        3 after      string  continue after this id; '' at the beginning
        4 limit      int     how many to examine, 1 to 1000
+       5 database   int     the number of the caller's database, with which events are marked
 BUILT  job:<id>     hash    the job, whose dead_at is valid if `spent` equals `attempts`; and its parent
        job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for
@@ -36,7 +37,7 @@ REPLY  {removed, looked, last}  jobs deleted, jobs examined, and the last id exa
 FULL   runs: it serves existing work
 ]]
 local dead, base = KEYS[1], KEYS[2]
-local before, first, after, limit = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local before, first, after, limit, database = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
 
 -- include: number
 -- include: flow

@@ -5,6 +5,7 @@ KEYS   1 dead       zset    dead jobs, all at score 0
        2 row        hash    the job
        3 base       string  emq:{q}:
 ARGV   1 id         string
+       2 database   int     the number of the caller's database, with which events are marked
 BUILT  job:<id>     hash    its parent
        job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for
@@ -32,7 +33,7 @@ REPLY  1                    deleted
 FULL   runs: it serves existing work
 ]]
 local dead, row, base = KEYS[1], KEYS[2], KEYS[3]
-local id = ARGV[1]
+local id, database = ARGV[1], ARGV[2]
 
 -- include: number
 -- include: flow

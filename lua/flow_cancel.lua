@@ -3,7 +3,8 @@ flow_cancel: continue cancelling flows: cancel children in this queue, or descen
 
 KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
        2 base       string  emq:{q}:
-ARGV   1.. parent, child, policy, remember    an entry of flow:cancels; the policy is unused, and remember is in ms
+ARGV   1 database   int     the number of the caller's database, with which events are marked
+       2.. parent, child, policy, remember    an entry of flow:cancels; the policy is unused, and remember is in ms
 BUILT  job:<id>     hash    the child, or one of its descendants
        job:<id>:logs list its log
        job:<id>:lock string a lock held by an EchoMQ worker
@@ -34,6 +35,7 @@ REPLY  {verdict ...}        one for each entry, in input order; a server error o
 FULL   runs: it serves existing work
 ]]
 local pending, base = KEYS[1], KEYS[2]
+local database = ARGV[1]
 
 -- include: number
 -- include: error_of
@@ -49,7 +51,7 @@ local function is_reused(id)
 end
 
 local function cancel(i)
-  local parent, child, ms = ARGV[4 * i - 3], ARGV[4 * i - 2], whole(ARGV[4 * i]) and ARGV[4 * i] or '0'
+  local parent, child, ms = ARGV[i * 4 - 2], ARGV[i * 4 - 1], whole(ARGV[i * 4 + 1]) and ARGV[i * 4 + 1] or '0'
   if search_budget <= 0 then
     cancel_later(base, '', parent, child, ms)
   elseif (parent == child and not is_reused(child)) or (parent ~= child and cancel_child(base, parent, child, ms)) then
@@ -58,5 +60,5 @@ local function cancel(i)
   return 1
 end
 
-local verdicts = each(#ARGV / 4, cancel)
+local verdicts = each((#ARGV - 1) / 4, cancel)
 return verdicts

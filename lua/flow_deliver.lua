@@ -3,7 +3,8 @@ flow_deliver: apply signals from children in other queues to their parents. A re
 
 KEYS   1 pending    zset    where a parent waits once its children have finished
        2 base       string  emq:{q}:
-ARGV   1.. parent, child, policy, text    '' and the result of a completed child, or 'fp' or 'id' and why it failed
+ARGV   1 database   int     the number of the caller's database, with which events are marked
+       2.. parent, child, policy, text    '' and the result of a completed child, or 'fp' or 'id' and why it failed
 BUILT  job:<id>     hash    the parent
        job:<id>:dependencies string how many children a parent still waits for
        job:<id>:processed hash completed child -> its result
@@ -30,6 +31,7 @@ REPLY  {verdict ...}        one for each signal, in input order; a server error 
 FULL   runs: it serves existing work
 ]]
 local pending, base = KEYS[1], KEYS[2]
+local database = ARGV[1]
 
 -- include: number
 -- include: error_of
@@ -40,7 +42,7 @@ local pending, base = KEYS[1], KEYS[2]
 -- include: ignore_full
 
 local function deliver(i)
-  local parent, child, policy, text = ARGV[4 * i - 3], ARGV[4 * i - 2], ARGV[4 * i - 1], ARGV[4 * i]
+  local parent, child, policy, text = ARGV[i * 4 - 2], ARGV[i * 4 - 1], ARGV[i * 4], ARGV[i * 4 + 1]
   local reason = apply_signal(base, parent, child, policy, text, now)
   if reason then
     signal_ancestors(base, parent, 'inherited', reason, now)
@@ -49,5 +51,5 @@ local function deliver(i)
   return 1
 end
 
-local verdicts = each(#ARGV / 4, deliver)
+local verdicts = each((#ARGV - 1) / 4, deliver)
 return verdicts

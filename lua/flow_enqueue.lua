@@ -7,7 +7,8 @@ outcome is signalled to its parent.
 
 KEYS   1 pending    zset    waiting jobs, all at score 0
        2 base       string  emq:{q}:
-ARGV   1.. id, payload, children, parent, queue, policy, group    the number of children; the parent, or ''; the parent's queue, or '' for this one; on_death as 'fp' (fail), 'id' (ignore) or 'rd' (remove); the lane, or ''
+ARGV   1 database   int     the number of the caller's database, with which events are marked
+       2.. id, payload, children, parent, queue, policy, group    the number of children; the parent, or ''; the parent's queue, or '' for this one; on_death as 'fp' (fail), 'id' (ignore) or 'rd' (remove); the lane, or ''
 BUILT  job:<id>     hash    the job
        job:<id>:dependencies string how many children a parent still waits for
        job:<id>:processed hash completed child -> its result
@@ -36,12 +37,13 @@ REPLY  1                    the first job is new
 FULL   refused: it admits new work
 ]]
 local pending, base = KEYS[1], KEYS[2]
+local database = ARGV[1]
 
 -- include: number
 -- include: flow
 
 local jobs, rows = {}, {}
-for i = 1, #ARGV, 7 do
+for i = 2, #ARGV, 7 do
   local job = { id = ARGV[i], payload = ARGV[i + 1], children = ARGV[i + 2], parent = ARGV[i + 3] }
   job.queue, job.policy, job.group = ARGV[i + 4], ARGV[i + 5], ARGV[i + 6]
   local id = job.id

@@ -8,6 +8,7 @@ KEYS   1 parents    zset    parents that wait for their children, all at score 0
        2 base       string  emq:{q}:
 ARGV   1 after      string  continue after this id; '' at the beginning
        2 mode       string  'dry' only counts the problems; anything else corrects them
+       3 database   int     the number of the caller's database, with which events are marked
 BUILT  job:<id>     hash    a parent, or a child
        job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for
@@ -34,7 +35,7 @@ REPLY  {after, problems}    where to continue, '' after the last page; how many 
 FULL   runs: it serves existing work
 ]]
 local parents, base = KEYS[1], KEYS[2]
-local after, mode = ARGV[1], ARGV[2]
+local after, mode, database = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
 -- include: flow

@@ -10,6 +10,7 @@ ARGV   1 id         string
        2 dedup      string  a natural key that may name it and is not in its row, or ''
        3 remember   int     ms that the id of a cancelled job stays taken; '' to remove the job instead
        4 task       string  the task that the job must call, or '' for any job
+       5 database   int     the number of the caller's database, with which events are marked
 BUILT  job:<id>     hash    its ancestors and descendants
        job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for
@@ -48,7 +49,7 @@ REPLY  1                    removed or cancelled
 FULL   runs: it serves existing work
 ]]
 local row, base = KEYS[1], KEYS[2]
-local id, dedup, remember, task = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local id, dedup, remember, task, database = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
 
 -- include: number
 -- include: withdraw

@@ -9,7 +9,8 @@ The script stops early if its work is costly. The caller then sends the remainin
 KEYS   1 schedule   zset    delayed jobs
        2 base       string  emq:{q}:
 ARGV   1 remember   int     ms that the ids stay taken
-       2.. id       a job
+       2 database   int     the number of the caller's database, with which events are marked
+       3.. id       a job
 BUILT  job:<id>     hash    the job, its ancestors, and a debounced successor
        job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for
@@ -42,11 +43,12 @@ REPLY  {verdict ...}        for each job examined: 1 if it was removed, 2 if it 
 FULL   runs: it serves existing work
 ]]
 local schedule, base = KEYS[1], KEYS[2]
-local remember = ARGV[1]
+local remember, database = ARGV[1], ARGV[2]
 
 -- include: number
 -- include: withdraw
 -- include: flow
+-- include: publish
 
 if not whole(remember) then
   return redis.error_reply('EMQARG remember must be a whole number of ms')
@@ -56,21 +58,21 @@ end
 
 -- include: ignore_full
 local verdicts = {}
-for i = 2, #ARGV do
+for i = 3, #ARGV do
   local id = ARGV[i]
   local job = read_job(base, id)
   local place = place_of(base, id, job.group)
   if place == 'active' or job.locked then
-    verdicts[i - 1] = 2
+    verdicts[i - 2] = 2
   elseif job.live and (place or redis.call('ZSCORE', schedule, id)) then
     local task = task_for_marker(base, id)
     signal_ancestors(base, id, 'lost', 'it was removed', now)
     withdraw(base, id, job, '')
     note_end(base .. 'job:' .. id, 'cancelled', remember, task)
-    redis.pcall('PUBLISH', base .. 'events', '{"event":"cancelled","job":"' .. id .. '"}')
-    verdicts[i - 1] = 1
+    publish_event(base, 'cancelled', id)
+    verdicts[i - 2] = 1
   else
-    verdicts[i - 1] = 0
+    verdicts[i - 2] = 0
   end
   if search_budget <= 0 then
     break

@@ -12,6 +12,7 @@ ARGV   1 id         string
        4 max        int     the job is dead-lettered after this many counted attempts, 1 or more
        5 reason     string  stored as last_error; its beginning is added to the history
        6 trace      string  replaces the stored traceback; '' if there is none
+       7 database   int     the number of the caller's database, with which events are marked
 BUILT  job:<id>     hash    its ancestors, and a debounced successor
        job:<id>:dependencies string how many children a parent still waits for
        job:<id>:processed hash completed child -> its result
@@ -43,7 +44,7 @@ REPLY  scheduled            the job is scheduled
 FULL   runs: it serves existing work
 ]]
 local active, schedule, dead, row, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
-local id, token, delay, max, reason, trace = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
+local id, token, delay, max, reason, trace, database = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7]
 
 -- include: number
 -- include: wake

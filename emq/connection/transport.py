@@ -82,7 +82,9 @@ class Transport:
         self._topology = topology
         self._executors = executors
         self._timeout_s = timeout_s
-        self._migration_timeout_s = parse_url(url).migration_timeout_s
+        endpoint = parse_url(url)
+        self._database: int = endpoint.options.get("db", 0)
+        self._migration_timeout_s = endpoint.migration_timeout_s
         self._loop = asyncio.get_running_loop()
         self._pool = Pool(limit)
         self._node: NodeKeeper | None = None

@@ -446,7 +446,8 @@ class Admin:
         """
         k = self._keys
         with about(id):
-            reply = await self._conn.run(script("remove"), (k.job(id), k.base), (id, dedup_id or "", "", ""))
+            args = (id, dedup_id or "", "", "", self._conn._database)
+            reply = await self._conn.run(script("remove"), (k.job(id), k.base), args)
         require_row(reply, id)
 
     async def dedup_owner(self, dedup_id: str) -> str | None:

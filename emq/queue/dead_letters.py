@@ -138,7 +138,9 @@ class DeadLetters:
         """
         k = self._keys
         with about(id):
-            reply = await self._conn.run(script("dead_remove"), (k.dead, k.job(id), k.base), (id,))
+            reply = await self._conn.run(
+                script("dead_remove"), (k.dead, k.job(id), k.base), (id, self._conn._database)
+            )
         require_row(reply, id)
 
     async def purge(self, *, before: datetime, progress: Progress | None = None) -> int:
@@ -166,7 +168,7 @@ class DeadLetters:
 async def purge_page(conn: Connector, keys: Keyspace, before_ms: int, cursor: bytes) -> tuple[bytes, int]:
     """Purge one page of dead letters. Return the next cursor (empty after the last page) and the number deleted."""
     first = encode("JOB", min(max(0, before_ms - EPOCH_MS) << 22, MAX_SNOWFLAKE))[3:]
-    args = (max(0, before_ms), first, cursor, _PURGE_BATCH_SIZE)
+    args = (max(0, before_ms), first, cursor, _PURGE_BATCH_SIZE, conn._database)
     deleted_count, examined_count, last_id = await conn.run(
         script("dead_purge"), (keys.dead, keys.base), args
     )

@@ -3,6 +3,9 @@
 Delivery is at most once. The client that changes a job's state publishes the event, after the server has confirmed the
 change. Events are not stored, so a subscriber that is disconnected misses them. Read the queue or a database for
 anything that must not be missed.
+
+All of a server's databases share a channel. Each event therefore names its database, and a listener drops the events of
+the others. An event without that mark, such as one from EchoMQ, reaches every listener.
 """
 
 from __future__ import annotations
@@ -23,6 +26,8 @@ from ..ids import gate
 from ..keys import Keyspace
 
 log: logging.Logger = logging.getLogger("emq.events")
+
+_DATABASE_FIELD = "_db"  # lua/shared/publish.lua writes it too
 
 _NAME_FIELD = re.compile(r'"event"\s*:\s*"(\w+)"')
 _JOB_FIELD = re.compile(r'"job"\s*:\s*"(\w+)"')
@@ -45,14 +50,17 @@ class Event:
     fields: Mapping[str, str] = field(default_factory=dict)
 
 
-def encode_event(event: Event) -> str:
-    """Encode an event as a JSON object: ``event``, ``job``, and then its fields as text."""
+def encode_event(event: Event, database: int) -> str:
+    """Encode an event as a JSON object of strings: ``event``, ``job``, its fields, and then its database."""
     data = {"event": event.name, "job": event.job, **{name: str(text) for name, text in event.fields.items()}}
-    return json.dumps(data, separators=(",", ":"))
+    return json.dumps(data | {_DATABASE_FIELD: str(database)}, separators=(",", ":"))
 
 
-def decode_event(data: bytes) -> Event | None:
-    """Decode an event, or return ``None``. If another client sent invalid JSON, extract only the name and job id."""
+def decode_event(data: bytes, database: int) -> Event | None:
+    """Decode an event. Return ``None`` if the message is no event, or belongs to another database.
+
+    If another client sent invalid JSON, only the name and the job id are extracted.
+    """
     text = data.decode(errors="replace")
     try:
         message = json.loads(text)
@@ -60,6 +68,8 @@ def decode_event(data: bytes) -> Event | None:
         name, job = _NAME_FIELD.search(text), _JOB_FIELD.search(text)
         return Event(name[1], job[1] if job else "") if name else None
     if not isinstance(message, dict) or not isinstance(message.get("event"), str):
+        return None
+    if message.pop(_DATABASE_FIELD, str(database)) != str(database):
         return None
     extra_fields = {name: str(value) for name, value in message.items() if name not in ("event", "job")}
     return Event(message["event"], str(message.get("job", "")), extra_fields)
@@ -97,7 +107,8 @@ class Events:
         if not events:
             return
         try:
-            await self._conn.pipeline([("PUBLISH", self._channel, encode_event(event)) for event in events])
+            messages = [encode_event(event, self._conn._database) for event in events]
+            await self._conn.pipeline([("PUBLISH", self._channel, message) for message in messages])
         except (EmqError, OSError) as error:
             log.debug(
                 "cannot publish %d events on %s: %s",
@@ -139,7 +150,7 @@ class Events:
                     if ready is not None:
                         ready.set()
                     while (data := await subscription.next()) is not None:
-                        if (event := decode_event(data)) is not None:
+                        if (event := decode_event(data, self._conn._database)) is not None:
                             yield event
             except Closed:
                 raise

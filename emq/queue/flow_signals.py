@@ -195,7 +195,14 @@ class FlowSignals:
             # pass sends them again.
             with migration_wait(0):
                 replies = await flush_chunks(
-                    self._conn, deliver_script, keys, columns, outcomes, _identity, payloads=columns[-1]
+                    self._conn,
+                    deliver_script,
+                    keys,
+                    columns,
+                    outcomes,
+                    _identity,
+                    payloads=columns[-1],
+                    leading_args=(self._conn._database,),
                 )
         except EmqError as error:
             return _Receipt(0, 0, error)

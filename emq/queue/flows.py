@@ -226,7 +226,7 @@ class Flows:
                 index for index, call in enumerate(calls) if call.queue == queue and call.script == name
             ]
             packed_calls = [
-                pack_script(flow_script.sha, calls[index].keys(keys), calls[index].args())
+                pack_script(flow_script.sha, calls[index].keys(keys), calls[index].args(self._conn._database))
                 for index in indexes
             ]
             max_call_jobs = max(len(calls[index].jobs) for index in indexes)
@@ -305,8 +305,8 @@ class _Call:
     def keys(self, keyspace: Keyspace) -> tuple[str, str]:
         return keyspace.pending, keyspace.base
 
-    def args(self) -> list[Word]:
-        return [word for job in self.jobs for word in job.args()]
+    def args(self, database: int) -> list[Word]:
+        return [database, *(word for job in self.jobs for word in job.args())]
 
     def next_jobs(self, reply: Reply) -> list[_Job]:
         """Return the jobs to send in the next round.
@@ -329,7 +329,7 @@ class _LinkCall(_Call):
     def keys(self, keyspace: Keyspace) -> tuple[str, str]:
         return keyspace.parents, keyspace.base
 
-    def args(self) -> list[Word]:
+    def args(self, database: int) -> list[Word]:
         parent = cast("_Job", self.jobs[0].parent)
         return [parent.id, *(word for job in self.jobs for word in (job.id, job.policy, job.queue))]
 

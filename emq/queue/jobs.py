@@ -153,7 +153,7 @@ class Queue(Enqueueing):
         """Like `cancel`, but a job is unknown if it calls another task than ``task``, unless that is empty."""
         k = self._keys
         with about(id):
-            args = (id, "", self._remember_ms, task)
+            args = (id, "", self._remember_ms, task, self._conn._database)
             if (reply := await self._conn.run(script("remove"), (k.job(id), k.base), args)) <= 0:
                 # Debouncing may have passed this id's payload to another job. That job is not cancelled
                 # automatically, because a later enqueue may have replaced its payload by now.

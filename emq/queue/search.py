@@ -235,9 +235,9 @@ class Search:
 
     async def purge(self, selection: Selection, progress: Progress) -> int:
         """Delete the matching dead letters, and return their number. A job that was requeued meanwhile is kept."""
-        k, deleted_count = self._keys, 0
+        k, database, deleted_count = self._keys, self._queue.conn._database, 0
         async for page in self.dead_ids(selection):
-            calls = [((k.dead, k.job(id), k.base), (id,)) for id in page]
+            calls = [((k.dead, k.job(id), k.base), (id, database)) for id in page]
             replies = await self._queue.conn.flush(script("dead_remove"), calls)
             deleted_count += sum(checked(reply) for reply in replies if not is_error(reply, "EMQSTATE"))
             progress(deleted_count)

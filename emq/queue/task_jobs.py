@@ -85,11 +85,12 @@ async def remove(queue: Queue, ids: Sequence[str], progress: Progress = lambda _
 
     Source: lua/remove_waiting.lua
     """
-    verdicts = await _run_in_steps(queue, "remove_waiting", ids, progress, queue.remember_ms)
+    args = (queue.remember_ms, queue.conn._database)
+    verdicts = await _run_in_steps(queue, "remove_waiting", ids, progress, *args)
     removed_count = verdicts.count(_DONE)
     if running := [id for id, verdict in zip(ids, verdicts, strict=True) if verdict == _RUNNING]:
         await asyncio.sleep(RETURN_WAIT_S)
-        verdicts = await _run_in_steps(queue, "remove_waiting", running, lambda _: None, queue.remember_ms)
+        verdicts = await _run_in_steps(queue, "remove_waiting", running, lambda _: None, *args)
         removed_count += verdicts.count(_DONE)
     # A removed job may have a parent in another queue, which must be notified. This queue's workers normally do that,
     # but the queue may have no workers left.

@@ -4,6 +4,7 @@
 -- include: wake
 -- include: signal
 -- include: withdraw
+-- include: publish
 
 -- One script call visits at most this many descendants, or fewer if it spends its `search_budget`. The remainder are
 -- deferred to `flow:cancels`.
@@ -26,7 +27,7 @@ local function cancel_child(base, parent, id, remember)
     redis.call('HSET', base .. 'job:' .. id, 'abandoned', 'its flow was cancelled')
   elseif not job.locked then
     withdraw(base, id, job, remember)
-    redis.pcall('PUBLISH', base .. 'events', '{"event":"cancelled","job":"' .. id .. '"}')
+    publish_event(base, 'cancelled', id)
   end
   return true
 end

@@ -11,6 +11,7 @@
 -- include: claimable
 -- include: counter
 -- include: death
+-- include: publish
 
 -- Return how many children a parent still waits for, or nil if a signal from `child` would not count.
 local function children_left_if_awaited(base, id, child, recount)
@@ -49,8 +50,7 @@ local function fail_parent(base, id, child, text, now)
     redis.pcall('ZREM', base .. 'parents', id)
     redis.pcall('HINCRBY', base .. 'metrics:failed', 'count', 1)
     -- No worker settles this job, so the script publishes the event that wakes the callers of `result`.
-    local event = '{"event":"failed","job":"' .. id .. '","outcome":"dead","error":"a child died"}'
-    redis.pcall('PUBLISH', base .. 'events', event)
+    publish_event(base, 'failed', id, ',"outcome":"dead","error":"a child died"')
   end
   redis.call('HSET', base .. 'job:' .. id .. ':failed', child, text)
   if lost and state then

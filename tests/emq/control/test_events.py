@@ -74,12 +74,12 @@ async def test_a_published_event_arrives_with_all_its_fields(
 def test_event_is_valid_json_for_any_field_values(text: str) -> None:
     event = Event("failed", "JOB0KHTOWnGLuA", {"error": text})
 
-    encoded = encode_event(event)
+    encoded = encode_event(event, 3)
 
-    assert list(json.loads(encoded)) == ["event", "job", "error"]
+    assert list(json.loads(encoded)) == ["event", "job", "error", "_db"]
     assert encoded.startswith('{"event":"failed","job":"JOB0KHTOWnGLuA"')
     assert "\n" not in encoded
-    assert decode_event(encoded.encode()) == event
+    assert decode_event(encoded.encode(), 3) == event
 
 
 @pytest.mark.parametrize(
@@ -93,12 +93,12 @@ def test_event_is_valid_json_for_any_field_values(text: str) -> None:
 def test_events_from_other_publishers_are_parsed_leniently(
     data: bytes, expected: tuple[str, dict[str, str]]
 ) -> None:
-    assert decode_event(data) == Event(expected[0], "JOB0KHTOWnGLuA", expected[1])
+    assert decode_event(data, 3) == Event(expected[0], "JOB0KHTOWnGLuA", expected[1])
 
 
 @pytest.mark.parametrize("data", [b"", b"nonsense", b"[1,2]", b'{"job":"x"}', b"\xff\xfe", b'{"event":5}'])
 def test_decoding_returns_none_for_a_message_that_is_not_an_event(data: bytes) -> None:
-    assert decode_event(data) is None
+    assert decode_event(data, 3) is None
 
 
 async def test_worker_publishes_an_event_for_each_outcome(
@@ -320,7 +320,7 @@ async def test_slow_listener_drops_the_oldest_events_from_a_bounded_buffer(
         await until(lambda: any(many[-1].job.encode() in last for last in [*subscription._messages][-1:]))
         assert len(subscription._messages) == 10_000
 
-        first = decode_event(await subscription.next() or b"")
+        first = decode_event(await subscription.next() or b"", 0)
         await subscription.aclose()
 
     assert first is not None

@@ -78,7 +78,7 @@ class Recorder:
 
     def __init__(self, reply: Any) -> None:
         self.reply = reply
-        self.remember_ms = 0
+        self.remember_ms = self._database = 0
         self.there: dict[tuple[Any, ...], Any] = {}
         self.outboxes: dict[str, bytes] = {}
         self.sent: list[tuple[str, Sequence[str], Sequence[Any]]] = []
