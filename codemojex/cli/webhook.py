@@ -10,9 +10,10 @@ from codemojex.cli import echo
 from codemojex.cli.bot_api import call_telegram
 from codemojex.cli.common import Json
 from codemojex.cli.output import show_json, show_result
+from codemojex.cli.redaction import REDACTED_PLACEHOLDER
 from codemojex.concurrency import runtime
 from codemojex.config.advice import RESTART_ADVICE
-from codemojex.config.settings import BadSettings, read_settings
+from codemojex.config.settings import BadSettings, Settings, read_settings
 
 if TYPE_CHECKING:
     from telegram import Bot
@@ -31,11 +32,11 @@ def webhook_info(as_json: Json = False) -> None:
 
     settings = read_settings()
     info = call_telegram(settings, lambda bot: bot.get_webhook_info())
-    failed_at = info.last_error_date
+    url, failed_at = _hide_token(info.url, settings), info.last_error_date
     if as_json:
         show_json(
             {
-                "url": info.url or None,
+                "url": url or None,
                 "waiting": info.pending_update_count,
                 "last_error": info.last_error_message,
                 "last_error_at": failed_at and failed_at.isoformat(),
@@ -45,7 +46,7 @@ def webhook_info(as_json: Json = False) -> None:
         return
     last_failure = failed_at and f"{failed_at:%Y-%m-%d %H:%M:%S} UTC, {info.last_error_message}"
     for name, value in (
-        ("address", info.url or "none (polling)"),
+        ("address", url or "none (polling)"),
         ("waiting updates", info.pending_update_count),
         ("last error", last_failure or "none"),
         ("allowed updates", ", ".join(info.allowed_updates or ()) or "Telegram's default"),
@@ -75,7 +76,8 @@ def set_webhook(drop_waiting: DropWaiting = False, as_json: Json = False) -> Non
     address = WebhookAddress.of(settings)
     call_telegram(settings, lambda bot: register(bot, address, drop_pending=drop_waiting))
     suffix = "\nPending updates were discarded." if drop_waiting else ""
-    show_result(as_json, f"Webhook set to {address.url}{suffix}", url=address.url)
+    url = _hide_token(address.url, settings)
+    show_result(as_json, f"Webhook set to {url}{suffix}", url=url)
 
 
 @app.command("delete")
@@ -93,3 +95,8 @@ def delete_webhook(drop_waiting: DropWaiting = False, as_json: Json = False) -> 
     if settings.webhook_url is not None:
         message += f"\nA running bot sets it again within 20 seconds. To poll, unset WEBHOOK_URL and {RESTART_ADVICE}."
     show_result(as_json, message, waiting=pending_count, dropped=drop_waiting)
+
+
+def _hide_token(url: str, settings: Settings) -> str:
+    """Return a webhook's URL without the bot token, which many tutorials use as the path."""
+    return url.replace(settings.token(), REDACTED_PLACEHOLDER)

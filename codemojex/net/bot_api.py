@@ -17,6 +17,7 @@ import ssl
 from collections.abc import Iterator
 from contextvars import ContextVar
 from datetime import timedelta
+from http import HTTPStatus
 from typing import Any
 from urllib.parse import quote, urlsplit
 
@@ -30,6 +31,7 @@ from codemojex.concurrency.retry import Retry
 from codemojex.config.proxy import Proxy
 from codemojex.net import tls
 from codemojex.net.bot_api_fields import RESULT_READERS, UnreadableField, trim_error_parameters
+from codemojex.net.token_redaction import without_token
 
 # These errors prove that the request was not sent.
 NOT_SENT_ERRORS = (
@@ -233,6 +235,8 @@ class AiohttpRequest(BaseRequest):
                     f"cannot connect to the proxy {self._proxy}: {_describe_cause(error)}"
                 ) from error
             raise NetworkError(f"{_describe_cause(error)} at {self._describe_route(url)}") from error
+        if status != HTTPStatus.OK:
+            payload = without_token(payload, url)
         result = _ParsedBody(payload)
         try:
             result.parsed = _parse_json(payload)
