@@ -72,9 +72,11 @@ _LOCAL_FORMATS_SQL = "; ".join(f"SET LOCAL {setting}" for setting in _FORMATS)
 # The timeouts bound how long locks are waited for and kept. Without them, a paused or disconnected process would
 # block every worker that needs its rows. Commits wait for the disk even if the server's default says otherwise, because
 # Telegram forgets an update once it is acknowledged. Only DATABASE_URL can turn that off, as the tests do.
+# Warnings must reach the client, because only a warning says that a commit has stopped waiting for the standby.
 _SETTINGS_SQL = f"""
 SELECT set_config('idle_in_transaction_session_timeout', '{IDLE_TIMEOUT_MS}', {{local}}),
        set_config('lock_timeout', '{round(LOCK_TIMEOUT_S * 1_000)}', {{local}}),
+       set_config('client_min_messages', 'warning', {{local}}),
        (SELECT set_config(name, 'on', {{local}}) FROM pg_settings
         WHERE name = 'synchronous_commit' AND setting = 'off' AND source <> 'client')
 """  # noqa: S608 (only constants are interpolated)

@@ -98,6 +98,22 @@ async def test_update_is_not_acknowledged_as_a_duplicate_before_the_standby_has_
         assert await harness.guesses() == [NEAR]
 
 
+async def test_commit_whose_wait_is_cancelled_fails_even_if_the_server_hides_warnings(pair):
+    revision.upgrade(pair.url)
+    query(pair.old, "ALTER DATABASE postgres SET client_min_messages = error")
+    async with aclosing(open_store(pair.url)) as store:
+        pair.new.freeze()
+        commit = asyncio.create_task(store.transact(lambda tx: deployment.claim_owner(tx, BOT_ID)))
+        [(pid,)] = await until(lambda: query(pair.old, WAITING_FOR_STANDBY))
+        query(pair.old, f"SELECT pg_cancel_backend({pid})")
+
+        try:
+            with pytest.raises(StoreDown, match="standby"):
+                await commit
+        finally:
+            pair.new.thaw()
+
+
 async def test_score_is_not_visible_before_the_standby_has_it(pair, valkey_url, queue):
     """Otherwise the app would show a result that a failover takes back, and its job would be gone."""
     revision.upgrade(pair.url)

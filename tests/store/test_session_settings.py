@@ -24,6 +24,7 @@ UNUSUAL_DEFAULTS = {
     "extra_float_digits": "-15",
     "standard_conforming_strings": "off",
     "default_transaction_isolation": "repeatable read",
+    "client_min_messages": "error",
 }
 TOKENS = 1 / 3
 
@@ -57,6 +58,8 @@ async def test_the_store_reads_exact_values(url):
         assert (
             await store.transact(lambda tx: tx.scalar(text("SHOW transaction_isolation"))) == "read committed"
         )
+        # Only a warning tells the client that its commit has stopped waiting for a standby.
+        assert await store.transact(lambda tx: tx.scalar(text("SHOW client_min_messages"))) == "warning"
     finally:
         await store.aclose()
 
