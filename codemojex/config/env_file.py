@@ -21,6 +21,7 @@ import webencodings
 from dotenv.parser import Binding, parse_stream
 from dotenv.variables import parse_variables
 
+from codemojex import durability
 from codemojex.config.comments import is_comment
 from codemojex.config.emojis import without_emoji_joiners
 
@@ -243,7 +244,7 @@ def replace_settings_file(path: Path, data: bytes) -> None:
             with temp_path.open("wb") as file:
                 file.write(data)
                 file.flush()
-                os.fsync(file.fileno())
+                durability.sync(file.fileno())
             with contextlib.suppress(FileNotFoundError, PermissionError):
                 os.chown(temp_path, path.stat().st_uid, path.stat().st_gid)
             temp_path.replace(path)

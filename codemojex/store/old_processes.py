@@ -7,7 +7,7 @@ from contextlib import closing
 
 from sqlalchemy import URL, Connection, text
 
-from codemojex.store import heartbeats
+from codemojex.store import heartbeats, sqlite
 from codemojex.store.errors import SchemaError
 from codemojex.store.heartbeats import HEARTBEAT_TIMEOUT, release_number
 from codemojex.store.urls import display_url
@@ -63,7 +63,7 @@ def require_no_connections(tx: Connection) -> None:
 
 def require_closed_file(url: URL) -> None:
     """Raise `OldProcessRunning` if a SQLite file is open anywhere, including in this process."""
-    with closing(sqlite3.connect(str(url.database), isolation_level=None, timeout=0)) as connection:
+    with closing(sqlite.connect(str(url.database), isolation_level=None, timeout=0)) as connection:
         try:
             connection.execute("PRAGMA locking_mode = EXCLUSIVE")
             connection.execute("BEGIN EXCLUSIVE")

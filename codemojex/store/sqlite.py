@@ -27,6 +27,7 @@ from sqlalchemy.dialects.sqlite.pysqlite import SQLiteDialect_pysqlite
 from sqlalchemy.exc import DBAPIError
 from sqlalchemy.util.concurrency import await_, in_greenlet
 
+from codemojex import durability
 from codemojex.store import disk_space
 
 T = TypeVar("T")
@@ -89,7 +90,12 @@ def run_in_thread(fn: Callable[[Connection], T], tx: Connection) -> T:
         driver.execute("PRAGMA temp_store = MEMORY")
 
 
+# This makes SQLite's own syncs flush the drive's cache on macOS, and has no effect elsewhere. Every connection that
+# can write needs it, and even a reader runs a checkpoint if it is the last to close.
+_FULL_SYNC_PRAGMA = "PRAGMA fullfsync = ON"
+
 _PRAGMAS = (
+    _FULL_SYNC_PRAGMA,
     "PRAGMA journal_mode = WAL",
     "PRAGMA synchronous = NORMAL",
     "PRAGMA foreign_keys = ON",
@@ -98,6 +104,13 @@ _PRAGMAS = (
     "PRAGMA temp_store = MEMORY",  # otherwise pages changed after a savepoint are copied to a file
     "PRAGMA secure_delete = ON",  # only some builds of SQLite overwrite a forgotten player's rows by default
 )
+
+
+def connect(database: str | Path, **options: Any) -> sqlite3.Connection:
+    """Open a connection outside the store, as `sqlite3.connect` does, whose writes survive a power failure."""
+    connection: sqlite3.Connection = sqlite3.connect(database, **options)
+    connection.execute(_FULL_SYNC_PRAGMA)
+    return connection
 
 
 def prepare(connection: Any, _record: object, *, busy_ms: int = 0) -> None:
@@ -129,7 +142,7 @@ def copy(source: str, target: str, *, reserve_bytes: int = disk_space.RESERVE_BY
         OSError: the target cannot be written, or it would leave less than ``reserve_bytes`` free.
     """
     file = Path(target).absolute()
-    with contextlib.closing(sqlite3.connect(source)) as connection:
+    with contextlib.closing(connect(source)) as connection:
         ((page_count, page_size),) = connection.execute("SELECT * FROM pragma_page_count, pragma_page_size")
 
         def require_space(*_progress: int) -> None:
@@ -146,7 +159,7 @@ def copy(source: str, target: str, *, reserve_bytes: int = disk_space.RESERVE_BY
                 return
             # Hold one snapshot throughout. Otherwise the copy would start again after every write of the game.
             connection.executescript("BEGIN; PRAGMA schema_version")
-            with contextlib.closing(sqlite3.connect(file)) as target_connection:
+            with contextlib.closing(connect(file)) as target_connection:
                 connection.backup(
                     target_connection, pages=disk_space.STEP_BYTES // page_size, progress=require_space
                 )
@@ -180,7 +193,7 @@ def _rebuild(connection: sqlite3.Connection, file: Path, check: Callable[[], Non
         # Python raises a pending Ctrl-C on entering `should_stop`, before that function can catch it.
         raise errors[0] if errors else KeyboardInterrupt from None
     with file.open("rb") as stream:  # older versions of SQLite do not sync the file
-        os.fsync(stream.fileno())
+        durability.sync(stream.fileno())
 
 
 @contextlib.contextmanager

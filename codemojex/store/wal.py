@@ -26,8 +26,9 @@ from queue import SimpleQueue
 
 import structlog
 
+from codemojex import durability
 from codemojex.store.errors import StoreDown
-from codemojex.store.sqlite import BUSY_TIMEOUT_MS, WAL_SIZE_LIMIT_BYTES, retry_while_busy
+from codemojex.store.sqlite import BUSY_TIMEOUT_MS, WAL_SIZE_LIMIT_BYTES, connect, retry_while_busy
 
 log = structlog.get_logger(__name__)
 
@@ -36,7 +37,7 @@ _READER_WAIT_S = 0.1
 _READER_POLL_INTERVAL_S = 0.002
 _THREAD_COUNT = 4
 
-_fsync = getattr(os, "fdatasync", os.fsync)  # macOS has no fdatasync
+_fsync = partial(durability.sync, data_only=True)
 
 
 def _thread_pool() -> ThreadPoolExecutor:
@@ -175,7 +176,7 @@ class WriteAheadLog:
             )
 
     def _connect(self) -> closing[sqlite3.Connection]:
-        return closing(sqlite3.connect(f"{self._database.as_uri()}?mode=rw", timeout=0, uri=True))
+        return closing(connect(f"{self._database.as_uri()}?mode=rw", timeout=0, uri=True))
 
     def _copy_frames(self, connection: sqlite3.Connection) -> None:
         """Copy the log into the database, waiting briefly for readers that still need older pages.

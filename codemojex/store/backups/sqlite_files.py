@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 from sqlalchemy import Connection, NullPool, create_engine, exists, select
 
+from codemojex.store import sqlite
 from codemojex.store.backups import access, checksum, tables
 from codemojex.store.backups.errors import BadBackup, DamagedBackup, InUse, NotEmpty
 from codemojex.store.backups.staging import staged_file
@@ -96,7 +97,7 @@ def restore(
     url = access.sqlite_url(path)
     with access.translate_driver_errors(url):
         with closing(
-            sqlite3.connect(path, isolation_level=None, timeout=access.DISCONNECT_TIMEOUT_S)
+            sqlite.connect(path, isolation_level=None, timeout=access.DISCONNECT_TIMEOUT_S)
         ) as target:
             if _lock_and_check(target, path):
                 if not replace and _has_data(target):
@@ -160,7 +161,7 @@ def _replace_damaged(backup: sqlite3.Connection, path: Path, written_at: datetim
             fcntl.lockf(damaged_file, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except (BlockingIOError, PermissionError):
             raise InUse(access.sqlite_url(path), "another process has it open") from None
-        with closing(sqlite3.connect(temp_file)) as restored_database:
+        with closing(sqlite.connect(temp_file)) as restored_database:
             _overwrite(restored_database, backup, written_at)
         with suppress(PermissionError):  # after a restore by root, the bot must still own its database
             temp_file.chmod(original_stat.st_mode)

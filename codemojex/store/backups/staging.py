@@ -8,6 +8,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from codemojex import durability
 from codemojex.store.backups.errors import Unwritable
 
 
@@ -31,6 +32,6 @@ def staged_file(file: Path) -> Iterator[Path]:
 def _sync(path: Path) -> None:
     descriptor = os.open(path, os.O_RDONLY)
     try:
-        os.fsync(descriptor)
+        durability.sync(descriptor)
     finally:
         os.close(descriptor)

@@ -14,6 +14,8 @@ from typing import Self
 
 from pydantic import AwareDatetime, BaseModel, Field, ValidationError
 
+from codemojex import durability
+
 INTERVAL = timedelta(days=1)
 
 _MAX_BYTES = 2**20
@@ -40,7 +42,7 @@ class JsonFile(BaseModel):
         ) as stream:
             stream.write(self.model_dump_json(indent=2))
             stream.flush()
-            os.fsync(stream.fileno())
+            durability.sync(stream.fileno())
         temp_file.replace(file)
 
 

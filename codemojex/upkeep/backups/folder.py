@@ -13,6 +13,7 @@ from typing import BinaryIO
 
 import structlog
 
+from codemojex import durability
 from codemojex.store.urls import database_url, display_url
 from codemojex.upkeep.backups.catalog import Catalog, Entry, catalog_file
 from codemojex.upkeep.backups.spared import Mismatch, add_spared
@@ -105,5 +106,5 @@ class BackupFolder:
         """Make the new name durable before rotation deletes an older backup."""
         descriptor = os.open(self.path, os.O_RDONLY)
         with contextlib.suppress(OSError):  # some network file systems cannot sync a folder
-            os.fsync(descriptor)
+            durability.sync(descriptor)
         os.close(descriptor)
