@@ -133,7 +133,7 @@ def work(
             min=0,
             callback=_reject_overflow,
             help="Seconds that running jobs may continue during a shutdown. "
-            "Without this option, tasks with finish=True have no limit.",
+            "Without this option, jobs with a single attempt and tasks with finish=True have no limit.",
         ),
     ] = COMMAND_GRACE_MS // 1_000,
     attempts: Annotated[

@@ -31,7 +31,7 @@ def project_workload(backends: Sequence[Any] = (), **details: Any) -> Workload:
         queues=sorted({name for backend in backends for name in backend.queue_names()}),
         outbox=lambda: next((backend.outbox for backend in backends if backend.outbox), None),
         ranks=DJANGO_RANKS,
-        finishes_single_attempts=True,
+        has_single_attempts=True,
         marks_start=True,
         **details,
     )

@@ -64,7 +64,8 @@ class WorkerOptions:
             only once the job has crashed a worker while running alone.
         backoff: a function that takes the number of attempts so far and returns the retry delay as a ``timedelta``,
             or one such as `emq.exponential`. A ``timedelta`` is a fixed delay.
-        grace_ms: how long running jobs may continue after ``stop()`` before they are cancelled.
+        grace_ms: how long running jobs may continue after ``stop()`` before they are cancelled. The worker first waits
+            for the jobs that run at most once.
         events: publish job outcomes on the queue's events channel when it has a subscriber.
         timeout_ms: a handler call that takes longer than this is cancelled and counts as a failed attempt. Pass a
             duration, or a function that takes the claim and returns one; ``None`` means no limit. A batch uses the

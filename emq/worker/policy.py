@@ -30,6 +30,10 @@ class Policies:
         """Return whether a job with this attempt limit must not run again after an interruption."""
         return limit == 1 and not self._options.rerun_interrupted
 
+    def must_finish(self, job: HeldJob) -> bool:
+        """Return whether a shutdown waits for a job, unless it was given a time limit."""
+        return self.is_at_most_once(job.max_attempts) or job.task_name in self.workload.finishing
+
     def refusal(self, claim: Claim) -> Unrunnable | None:
         """Return why the handler cannot run a job, if it can tell in advance."""
         try:

@@ -121,15 +121,12 @@ class Worker:
         self._completer = Completer(
             self._jobs, self._retries, self._on_settled, self._publisher, self._death_reporter.add
         )
-        policies = Policies(self._options, self._workload)
+        self._policies = policies = Policies(self._options, self._workload)
         own_middleware = [*django_state.middleware(), *options.middleware] if options.middleware else []
         middleware = [*sentry.middleware(), *job_log.middleware(), *own_middleware]
-        self._finishing: Finishing | None = None
-        if (must_finish := self._workload.must_finish(options.rerun_interrupted)) is not None:
-            self._finishing = Finishing(
-                must_finish, self.stop_claiming, lambda: self.stop(grace_ms=options.grace_ms)
-            )
-            middleware.insert(0, self._finishing.count)
+        self._finishing = Finishing(
+            self._count_finishing, self.stop_claiming, lambda: self.stop(grace_ms=options.grace_ms)
+        )
         if (handler is None) == (batch is None):
             raise MalformedArgument(
                 "a worker must have exactly one handler: Worker(queue, handler), or Worker(queue, batch=handler)"
@@ -304,13 +301,13 @@ class Worker:
         released without using up an attempt. A cancelled job with a single attempt is dead-lettered instead, unless
         ``rerun_interrupted`` is set. Calling this again can shorten the grace period, but not extend it.
 
-        Without ``grace_ms``, the grace period begins once the tasks with ``finish=True`` have finished.
+        Without ``grace_ms``, the worker first waits for such jobs, and for tasks with ``finish=True``. The grace period
+        of the other jobs begins once those have finished.
         """
-        if grace_ms is None and self._finishing is not None:
+        if grace_ms is None:
             self._finishing.stop()
             return
-        grace_ms = self._options.grace_ms if grace_ms is None else non_negative_ms(grace_ms, "grace_ms")
-        self._grace_s = min(self._grace_s, grace_ms / 1000)
+        self._grace_s = min(self._grace_s, non_negative_ms(grace_ms, "grace_ms") / 1000)
         self.stop_claiming()
         self._start_grace_period()
 
@@ -321,6 +318,10 @@ class Worker:
         self._dispatcher.release_waiting()
         self._dispatcher.changed.set()
         self._waiting.interrupt()
+
+    def _count_finishing(self) -> int:
+        """Return the number of running jobs that a shutdown waits for. Thread-safe."""
+        return sum(self._policies.must_finish(job) for call in self._dispatcher.running for job in call.jobs)
 
     def _start_grace_period(self) -> None:
         # The deadline also ends a claim that is waiting for an unresponsive server.

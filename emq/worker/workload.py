@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, Any
 from ..errors import MalformedArgument
 
 if TYPE_CHECKING:
-    from ..app.job import HeldJob
     from ..app.lifespan import Lifespan
     from ..outbox.relay import OutboxRelay
     from ..outbox.store import RunBlocking, Store
@@ -41,7 +40,7 @@ class Workload:
         ranks: the namespace of the lanes that stand for priorities, if any.
         lifespan: the lifespan to use if the worker's options have none.
         finishing: the names of the tasks that a stopping worker waits for.
-        finishes_single_attempts: whether it also waits for every job that could not run again.
+        has_single_attempts: whether a task may have a single attempt. A stopping worker waits for those too.
         other_queues: returns the queues that the apps use besides, such as those that calls have chosen.
         turn: a lock that each call holds, so that the workers of several queues run one job at a time between them.
         marks_start: whether the handler calls `emq.worker.slots.start_with` to mark its own jobs.
@@ -63,7 +62,7 @@ class Workload:
     ranks: str = ""
     lifespan: Lifespan | None = None
     finishing: Collection[str] = ()
-    finishes_single_attempts: bool = False
+    has_single_attempts: bool = False
     other_queues: Callable[[], Collection[str]] = lambda: ()
     turn: asyncio.Lock | None = None
     marks_start: bool = False
@@ -91,12 +90,6 @@ class Workload:
                 "emq.tasks(...) cannot be called or wrapped, because the worker must read its outbox, schedules and "
                 "limits: pass it to the worker itself, and turn the wrapper into emq.App(middleware=[...])"
             )
-
-    def must_finish(self, rerun_interrupted: bool) -> Callable[[HeldJob], bool] | None:
-        """Return a test for the jobs that a shutdown waits for, or ``None`` if it waits for none."""
-        if self.finishes_single_attempts and not rerun_interrupted:
-            return lambda job: job.max_attempts == 1
-        return (lambda job: job.task_name in self.finishing) if self.finishing else None
 
     def relay(self, conn: Connector) -> OutboxRelay | None:
         """Return the outbox's relay, if there is an outbox. The workers on one connector share it."""

@@ -134,7 +134,7 @@ def test_deployment_commands_are_valid_and_get_time_to_shut_down() -> None:
     in_pod = parse_work(container["command"])
 
     assert ["mail", "reports"] in [[*(command["queues"] or ())] for command in commands]
-    (minutes,) = re.findall(r"finish=True, timeout=timedelta\(minutes=(\d+)\)", page.read_text("utf-8"))
+    (minutes,) = re.findall(r"attempts=1, timeout=timedelta\(minutes=(\d+)\)", page.read_text("utf-8"))
     for stop_timeout, words in (
         (int(service["TimeoutStopSec"]), shlex.split(service["ExecStart"])),
         (pod["terminationGracePeriodSeconds"], container["command"]),

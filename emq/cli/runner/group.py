@@ -56,6 +56,10 @@ class WorkerGroup:
         """Whether any handler is running that has not timed out or been cancelled."""
         return any(worker.stats.running for worker in self._workers.values())
 
+    def count_finishing(self) -> int:
+        """Return the number of running jobs that a shutdown waits for. Thread-safe."""
+        return sum(worker._count_finishing() for worker in list(self._workers.values()))
+
     def stop(self, *, grace_ms: int | None = None) -> None:
         """Start a graceful shutdown of every worker."""
         self.is_stopping = True

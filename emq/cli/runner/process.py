@@ -12,7 +12,6 @@ from collections.abc import AsyncIterator, Callable, Coroutine
 from dataclasses import replace
 from typing import Any, cast
 
-from ...app.job import HeldJob
 from ...app.lifespan import Lifespan
 from ...client import connect
 from ...connection.urls import parse_url
@@ -102,17 +101,18 @@ def _extra_shutdown_s(config: Config, options: WorkerOptions) -> float:
     return LIFESPAN_TIMEOUT_S if options.lifespan and not config.lifespan else 0
 
 
-def _must_finish(config: Config, workload: Workload) -> Callable[[HeldJob], bool] | None:
-    """Return a test for the jobs that a shutdown waits for, or ``None`` if it waits for none."""
+def _may_wait_for_jobs(config: Config, workload: Workload) -> bool:
+    """Return whether a shutdown may have to wait for a job, so that it has no fixed deadline."""
     if not config.has_grace_flag:
-        return workload.must_finish(config.rerun_interrupted)
+        has_single_attempts = workload.has_single_attempts or config.attempts == 1
+        return bool(workload.finishing) or (has_single_attempts and not config.rerun_interrupted)
     if workload.finishing:
         log.warning(
             "with --grace, a shutdown interrupts even the tasks with finish=True after %g s; omit it to wait for them",
             config.grace_ms / 1_000,
             extra={"event_key": "emq.work.grace_limits_finish"},
         )
-    return None
+    return False
 
 
 def _has_abandoned_work() -> bool:
@@ -171,15 +171,12 @@ async def _serve(
         retirement = Retirement(config, group, report, stop)
         await ports.enter_async_context(_metrics_server(config.metrics, read_metrics))
         async with _enter_lifespan(options.lifespan) as state:
-            if must_finish := _must_finish(config, workload):
-                finishing = Finishing(must_finish, group.stop_claiming, stop)
-                options = replace(options, middleware=[finishing.count, *options.middleware])
-                shutdown.on_signal(finishing.stop, start_deadline=False)
+            if may_wait := _may_wait_for_jobs(config, workload):
+                finishing = Finishing(group.count_finishing, group.stop_claiming, stop)
+                shutdown.on_signal(finishing.stop, wait_while=group.count_finishing)
             shutdown.stop_on_hangup()  # only now, because the lifespan may have set its own handler
             has_started = True
-            report(
-                ready=True, extra_shutdown_s=math.inf if must_finish else _extra_shutdown_s(config, options)
-            )
+            report(ready=True, extra_shutdown_s=math.inf if may_wait else _extra_shutdown_s(config, options))
             queues, server = ", ".join(config.queues), parse_url(config.url).display_url
             outbox = "with" if workload.outbox() else "without"
             log.info(

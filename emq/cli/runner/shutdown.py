@@ -15,13 +15,23 @@ from typing import NoReturn
 
 from ...support.background import call_on
 from ...support.signals import Handler, hangup_would_kill, killing_handler
+from ...worker.running.finishing import POLL_INTERVAL_S
 from ...worker.running.interruptions import note_stop_signal
 
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
-_DEADLINE_NAME = "emq-deadline"
-
 log: logging.Logger = logging.getLogger("emq.worker")
+
+
+class _Deadline(threading.Timer):
+    """A timer that begins to count once ``wait_while`` returns false, even if a handler is blocking the event loop."""
+
+    wait_while: Callable[[], object]
+
+    def run(self) -> None:
+        while self.wait_while() and not self.finished.wait(POLL_INTERVAL_S):
+            pass
+        super().run()
 
 
 class Shutdown:
@@ -40,12 +50,18 @@ class Shutdown:
         self.exit_code: int = 0
         self._escalate = escalate
         self._pid = os.getpid()
-        self._deadline = threading.Timer(min(within_s, threading.TIMEOUT_MAX), self._exit)
-        self._deadline.name, self._deadline.daemon = _DEADLINE_NAME, True
+        self._deadline = _Deadline(min(within_s, threading.TIMEOUT_MAX), self._exit)
+        self._deadline.name, self._deadline.daemon = "emq-deadline", True
         self._deadline_started = False
 
-    def on_signal(self, stop: Callable[[], object], *, start_deadline: bool = True) -> None:
-        """Call ``stop`` on the running event loop when a signal arrives, and unless told not to, start the timer."""
+    def on_signal(
+        self, stop: Callable[[], object], *, wait_while: Callable[[], object] = lambda: False
+    ) -> None:
+        """Call ``stop`` on the running event loop when a signal arrives, and start the timer.
+
+        Args:
+            wait_while: the timer does not run while this returns true. It must be thread-safe.
+        """
         loop = asyncio.get_running_loop()
 
         def handle(signum: int, frame: FrameType | None) -> None:
@@ -57,8 +73,7 @@ class Shutdown:
             note_stop_signal()
             if self._escalate and signum in STOP_SIGNALS:
                 restore_default_signals()
-            if start_deadline:
-                self.start_deadline()
+            self.start_deadline(wait_while)
             call_on(loop, stop)
 
         # Avoid loop.add_signal_handler, because the shutdown timer must start even while a job handler is blocking the
@@ -75,10 +90,11 @@ class Shutdown:
         if hangup_would_kill():
             _set_handlers(self._handle, [signal.SIGHUP])
 
-    def start_deadline(self) -> None:
+    def start_deadline(self, wait_while: Callable[[], object] = lambda: False) -> None:
         """Start the shutdown timer, unless it is already running."""
         if not self._deadline_started:
             self._deadline_started = True
+            self._deadline.wait_while = wait_while
             self._deadline.start()
 
     def _exit(self) -> None:
@@ -99,7 +115,7 @@ def keeping_process() -> Iterator[None]:
         yield
     finally:
         for thread in threading.enumerate():
-            if isinstance(thread, threading.Timer) and thread.name == _DEADLINE_NAME:
+            if isinstance(thread, _Deadline):
                 thread.cancel()
         with contextlib.suppress(ValueError):  # only the main thread can handle signals
             for signum, handler in handlers.items():

@@ -2,56 +2,50 @@
 
 from __future__ import annotations
 
+import asyncio
 import logging
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 
-from ...app.job import HeldJob
+POLL_INTERVAL_S = 0.05
+"""A stopping worker polls its running jobs, so that jobs need no bookkeeping until then."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class Finishing:
-    """Counts the running jobs that a shutdown must wait for, and starts the shutdown once none is left.
+    """Starts a shutdown once no running job must finish first.
 
     Args:
-        must_finish: returns whether a shutdown must wait for a given job.
+        count: returns the number of running jobs that a shutdown must wait for.
         stop_claiming: keeps further jobs from starting.
         shut_down: starts an ordinary shutdown, with the grace period.
     """
 
     def __init__(
-        self,
-        must_finish: Callable[[HeldJob], bool],
-        stop_claiming: Callable[[], object],
-        shut_down: Callable[[], object],
+        self, count: Callable[[], int], stop_claiming: Callable[[], object], shut_down: Callable[[], object]
     ) -> None:
-        self._must_finish = must_finish
+        self._count = count
         self._stop_claiming = stop_claiming
         self._shut_down = shut_down
-        self._running = 0
-        self._is_stopping = False
-
-    async def count(self, job: HeldJob, call_next: Callable[[HeldJob], Awaitable[object]]) -> object:
-        """A middleware that counts a job while it runs, if a shutdown must wait for that job."""
-        is_counted = self._must_finish(job)
-        self._running += is_counted
-        try:
-            return await call_next(job)
-        finally:
-            self._running -= is_counted
-            if self._is_stopping and not self._running:
-                self._shut_down()
+        self._is_waiting = False
 
     def stop(self) -> None:
         """Stop claiming now, and shut down once the counted jobs have finished."""
-        if not self._running:
+        if not (count := self._count()):
             self._shut_down()
-        elif not self._is_stopping:
-            self._is_stopping = True
+        elif not self._is_waiting:
+            self._is_waiting = True
             self._stop_claiming()
             log.warning(
                 "stopping once the running jobs that must not be interrupted (%d) have finished; "
                 "a second signal exits at once, which interrupts them",
-                self._running,
+                count,
                 extra={"event_key": "emq.work.finishing"},
             )
+            self._poll()
+
+    def _poll(self) -> None:
+        if self._count():
+            asyncio.get_running_loop().call_later(POLL_INTERVAL_S, self._poll)
+        else:
+            self._shut_down()

@@ -21,7 +21,7 @@ from .endings import Ending, Place, Release
 
 INTERRUPTED_REASON = (
     "its handler was interrupted by a shutdown; a job with a single attempt is not run again. "
-    "To let such jobs finish, omit --grace; a task of an emq.App also needs finish=True"
+    "To let such jobs finish, omit --grace"
 )
 
 log: logging.Logger = logging.getLogger("emq.worker")

@@ -110,6 +110,7 @@ def _describe(tasks: Sequence[AppTask[..., ..., Any]]) -> Workload:
         ranks=APP_RANKS if tasks else "",
         lifespan=lifespan,
         finishing=finishing,
+        has_single_attempts=any(task.attempts == 1 for task in tasks),
         other_queues=lambda: {name for app in apps for name in (*app._queues, *app._chosen_queues)},
     )
 

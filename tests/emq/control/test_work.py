@@ -7,6 +7,7 @@ import json
 import shutil
 import signal
 import sys
+import threading
 from pathlib import Path
 from urllib.request import urlopen
 
@@ -18,6 +19,7 @@ from emq.cli import work as command
 from emq.cli.main import _command, app
 from emq.cli.runner.config import Config
 from emq.cli.runner.loading import LoadError, load_handler, load_options
+from emq.cli.runner.shutdown import Shutdown, keeping_process
 from emq.testing import held_job
 from tests.emq.control.work_command import LETTERS, Work
 from tests.emq.core.makers import pairs
@@ -184,6 +186,30 @@ async def test_a_shutdown_says_how_long_it_waits_for_running_jobs(work: Work, jo
     _, _, log = await running.ended(signal.SIGTERM)
 
     assert log.count("jobs that still run in 0.5 s are interrupted") == 1
+
+
+@pytest.mark.slow
+async def test_a_shutdown_waits_for_a_job_with_a_single_attempt(work: Work, jobs: emq.Queue) -> None:
+    await jobs.enqueue_many(pairs(1))
+    running = await work.start("letters:wait_for_file", "--attempts", "1")
+    assert await running.line() == "begun"
+
+    running.process.send_signal(signal.SIGTERM)
+    await running.logged("must not be interrupted")
+    (work.folder / "go").touch()
+
+    assert ((await running.ended())[0], (await jobs.counts()).completed) == (0, 1)
+
+
+async def test_the_deadline_counts_only_once_no_job_must_finish_and_needs_no_event_loop(monkeypatch) -> None:
+    exited, counts = threading.Event(), [0, 1, 2]
+    monkeypatch.setattr(Shutdown, "_exit", lambda _: exited.set())
+
+    with keeping_process():
+        Shutdown(0, escalate=False).on_signal(lambda: None, wait_while=counts.pop)
+        signal.raise_signal(signal.SIGTERM)
+
+        assert (exited.wait(60), counts) == (True, [])
 
 
 @pytest.mark.slow

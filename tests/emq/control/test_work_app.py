@@ -236,13 +236,13 @@ async def lifespan():
 
 app = emq.App(lifespan=lifespan)
 
-@app.task(queue="{queue}", attempts=1, finish=True)
+@app.task(queue="{queue}", attempts=1)
 def charge(job: emq.SyncJob) -> None:
     print("charging with", job.state)
     while not pathlib.Path("paid").exists():
         time.sleep(0.01)
 
-@app.task(queue="{queue}", process=True, cron="0 3 29 2 *")
+@app.task(queue="{queue}", process=True, finish=True, cron="0 3 29 2 *")
 def render() -> None:
     logging.getLogger("billing").info("rendered")
 """
@@ -281,7 +281,7 @@ async def test_an_explicit_grace_period_limits_such_a_task_with_a_warning(billin
 
     await running.ended(signal.SIGTERM)
 
-    assert "finish=True" in (await jobs.dead_letters.browse())[0].reason
+    assert "omit --grace" in (await jobs.dead_letters.browse())[0].reason
 
 
 @pytest.mark.thorough

@@ -41,7 +41,7 @@ async def lifespan():
 
 app = emq.App(lifespan=lifespan)
 
-@app.task(name="charge", queue=os.environ["QUEUE"], attempts=1, finish=True, process=bool(os.environ.get("IN_PROCESS")))
+@app.task(name="charge", queue=os.environ["QUEUE"], attempts=1, process=bool(os.environ.get("IN_PROCESS")))
 def charge() -> None:
     print(os.getpid())
     while not pathlib.Path("paid").exists():

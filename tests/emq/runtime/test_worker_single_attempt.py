@@ -106,6 +106,32 @@ async def test_requeued_dead_letters_are_not_run_in_isolation(make: Maker) -> No
         await until(lambda: worker.stats.completed == 2)
 
 
+@pytest.mark.parametrize("is_batch", [False, True])
+async def test_the_grace_period_begins_once_the_job_with_a_single_attempt_has_finished(
+    make: Maker, is_batch: bool
+) -> None:
+    once, _ = await enqueued(make.jobs, 2)
+    started, may_finish = [], asyncio.Event()
+
+    async def handle(given: Any) -> None:
+        started.append(job := given[0] if is_batch else given)
+        await (may_finish if job.id == once else asyncio.Event()).wait()
+
+    options = emq.WorkerOptions(
+        max_attempts=lambda claim: 1 + (claim.id != once), batch=1, concurrency=2, grace_ms=1
+    )
+    worker = emq.Worker(make.jobs, **{"batch" if is_batch else "handler": handle}, options=options)
+    async with running(worker):
+        await until(lambda: len(started) == 2)
+        worker.stop()
+        await asyncio.sleep(0.02)
+        assert worker.stats.running == 2
+        may_finish.set()
+        await asyncio.wait_for(worker.stopped(), 60)
+
+    assert (worker.stats.completed, worker.stats.released, worker.stats.dead) == (1, 1, 0)
+
+
 @pytest.mark.parametrize("how", ["stop", "cancel"])
 async def test_shutdown_dead_letters_only_the_started_single_attempt_jobs_in_a_batch(
     make: Maker, how: str
@@ -123,7 +149,7 @@ async def test_shutdown_dead_letters_only_the_started_single_attempt_jobs_in_a_b
     run = asyncio.create_task(worker.run())
     await until(lambda: bool(started))
 
-    (worker.stop if how == "stop" else run.cancel)()
+    (partial(worker.stop, grace_ms=1) if how == "stop" else run.cancel)()
     await worker.stopped()
 
     assert "interrupted by a shutdown" in await reason(make, once)

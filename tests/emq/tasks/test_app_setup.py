@@ -177,13 +177,20 @@ def test_the_calls_of_one_test_share_an_event_loop(emq_worker):
     assert len(loops) == 1
 
 
-@pytest.mark.parametrize(("grace_ms", "state"), [(None, "completed"), (1, "dead")])
+@pytest.mark.parametrize(
+    ("options", "grace_ms", "state"),
+    [
+        ({"attempts": 1}, None, "completed"),
+        ({"finish": True}, None, "completed"),
+        ({"attempts": 1}, 1, "dead"),
+    ],
+)
 async def test_a_stopping_worker_waits_for_a_task_that_must_finish_unless_given_a_limit(
-    jobs, grace_ms, state
+    jobs, options, grace_ms, state
 ):
     app = emq.App(jobs.conn.url)
 
-    @app.task(queue=jobs.name, attempts=1, finish=True)
+    @app.task(queue=jobs.name, **options)
     async def charge() -> None:
         started.set()
         await stopped.wait()
@@ -196,14 +203,14 @@ async def test_a_stopping_worker_waits_for_a_task_that_must_finish_unless_given_
         stopped.set()
 
     assert await handle.status() == state
-    assert all("finish=True" in letter.reason for letter in await jobs.dead_letters.browse())
+    assert all("omit --grace" in letter.reason for letter in await jobs.dead_letters.browse())
 
 
 async def test_a_stopping_worker_does_not_wait_for_the_other_tasks_of_that_app(jobs):
     app = emq.App(jobs.conn.url)
     app.task(queue=jobs.name, name="charge", finish=True)(lambda: None)
 
-    @app.task(queue=jobs.name, attempts=1)
+    @app.task(queue=jobs.name, attempts=2)
     async def browse() -> None:
         started.set()
         await asyncio.sleep(30)
@@ -212,4 +219,4 @@ async def test_a_stopping_worker_does_not_wait_for_the_other_tasks_of_that_app(j
     async with running(emq.Worker(jobs, emq.tasks(app), options=emq.WorkerOptions(grace_ms=1))):
         await until(started.is_set)
 
-    assert await handle.status() == "dead"
+    assert await handle.status() == "pending"
