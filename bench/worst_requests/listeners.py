@@ -28,6 +28,7 @@ from codemojex.testing.game import Game
 from emq import console, metrics, prometheus
 from emq.console import server as console_server
 from emq.console.pages import TABS
+from tests.support.console_login import login_cookie
 
 _API_FIELDS = {
     "PUT api/reminder": {"enabled": True, "time": "08:30", "time_zone": "Europe/Paris"},
@@ -146,10 +147,11 @@ async def _console_requests(stack: contextlib.AsyncExitStack, game: Game) -> lis
     site = console.Site(game.app.queue, [queue])
     pages = GamePages(site.known, game.app.store, game.app.settings).sections()
     site.add(*pages)
-    open_url = await stack.enter_async_context(console.serving(site))
+    url = await stack.enter_async_context(console.serving(site))
+    headers = {"Cookie": await asyncio.to_thread(login_cookie, url)}
     locked_url = await stack.enter_async_context(console.serving(console.Site(None), token="t" * 16))
     get_request = Request(
-        "console", urlsplit(open_url).port, "GET", "/", segments={"queue": queue}, query=_CONSOLE_QUERY
+        "console", urlsplit(url).port, "GET", "/", headers, segments={"queue": queue}, query=_CONSOLE_QUERY
     )
     post_request = replace(get_request, method="POST", is_form=True, body_bytes=console_server.BODY_BYTES)
     paths = [

@@ -43,7 +43,7 @@ def console(
 ) -> None:
     """Serve a web console with problems, workers, tasks, dead letters and /metrics, until Ctrl-C or SIGTERM.
 
-    Access from another machine needs a token: EMQ_CONSOLE_TOKEN, or else the one printed at startup.
+    Open the address that it prints, which carries a login token. To choose the token, set EMQ_CONSOLE_TOKEN.
     """
     from ..console.site import Site  # the other commands start faster without it
 

@@ -69,12 +69,13 @@ def is_loopback(host: str) -> bool:
 async def serving(
     site: Site, port: int = 0, *, host: str = "127.0.0.1", token: str = ""
 ) -> AsyncIterator[str]:
-    """Serve the console for the duration of the block. Yields its URL, including any generated token.
+    """Serve the console for the duration of the block. Yields its URL, which carries the token if it was generated.
 
     Args:
         port: 0 picks a free port.
-        host: the address to listen on. Any address other than loopback requires a token.
-        token: the login token, at least 16 characters. If one is required but not given, it is generated.
+        host: the address to listen on.
+        token: the login token, at least 16 characters. If none is given, one is generated, because other users and
+            proxies can reach even a loopback port. On loopback, ``/metrics`` then needs no token.
 
     Raises:
         MalformedArgument: the address is unavailable, or the token is too short.
@@ -83,12 +84,10 @@ async def serving(
         raise MalformedArgument(
             f"the token must be at least {_MIN_TOKEN_CHARS} characters long, not {len(token)}"
         )
-    generated_token = ""
-    if not token and not is_loopback(host):
-        token = generated_token = secrets.token_urlsafe(24)
+    generated_token = "" if token else secrets.token_urlsafe(24)
     budget = Budget(MAX_CONNECTIONS, BODY_BYTES)
     read_all()
-    handle = _Console(site, token).handle
+    handle = _Console(site, token or generated_token, has_open_metrics=not token and is_loopback(host)).handle
     async with server.serving(handle, host, port, budget, _SECURITY_HEADERS) as bound_port:
         sampling_task = asyncio.create_task(site.known.run())
         try:
@@ -106,8 +105,9 @@ def _read_static_files() -> dict[str, bytes]:
 class _Console:
     """Authenticates requests, and answers them with the site's pages."""
 
-    def __init__(self, site: Site, token: str) -> None:
+    def __init__(self, site: Site, token: str, *, has_open_metrics: bool) -> None:
         self._site = site
+        self._has_open_metrics = has_open_metrics
         self._token = token
         self._static_files = _read_static_files()
         # The cookie holds an HMAC, so it does not reveal the token.
@@ -133,11 +133,15 @@ class _Console:
             await self._send_metrics(exchange)
             return
         query = dict(parse_qsl(url.query))
-        if self._token and not self._is_logged_in(headers):
-            await self._log_in(exchange, await _posted_token(exchange) or query.get("token", ""))
+        url_token = query.pop("token", "")
+        # A browser exchanges the token for a cookie, which removes it from the address bar. A program that fetches the
+        # printed address may keep no cookies, so it gets its page at once.
+        is_program = exchange.method == "GET" and "text/html" not in headers.get("accept", "")
+        if not (self._is_logged_in(headers) or (is_program and self._is_token(url_token))):
+            await self._log_in(exchange, await _posted_token(exchange) or url_token)
             return
         form = parse_form(await exchange.body()) if exchange.method == "POST" else None
-        if query.pop("token", "") or (form is not None and "token" in form):
+        if (url_token and not is_program) or (form is not None and "token" in form):
             await exchange.send(303, b"", {"Location": "/"})
             return
         request = Request(tuple(unquote(part) for part in url.path.split("/") if part), query, form)
@@ -148,9 +152,12 @@ class _Console:
 
     async def _send_metrics(self, exchange: Exchange) -> None:
         """Answer a Prometheus scrape. It fails while the queue server is unavailable, so that ``up`` is 0."""
-        scheme, _, token = exchange.headers.get("authorization", "").partition(" ")
-        is_bearer = scheme.lower() == "bearer" and hmac.compare_digest(token.encode(), self._token.encode())
-        if self._token and not (is_bearer or self._is_logged_in(exchange.headers)):
+        headers = exchange.headers
+        scheme, _, token = headers.get("authorization", "").partition(" ")
+        is_bearer = scheme.lower() == "bearer" and self._is_token(token)
+        # A request with another host name has come through a proxy, or from a web page that uses DNS rebinding.
+        is_local = is_loopback(urlsplit(f"//{headers.get('host', '')}").hostname or "")
+        if not ((self._has_open_metrics and is_local) or is_bearer or self._is_logged_in(headers)):
             message = b"Send the console's token as `Authorization: Bearer TOKEN`.\n"
             await exchange.send(401, message, {**PLAIN_TEXT_HEADERS, "WWW-Authenticate": "Bearer"})
             return
@@ -199,7 +206,7 @@ class _Console:
             await asyncio.sleep(max(_REFRESH_INTERVAL_S, pause_s))
 
     def _validate_request(self, exchange: Exchange) -> None:
-        """Reject malformed and cross-site requests, and host names that could be used for DNS rebinding.
+        """Reject malformed and cross-site requests.
 
         Raises:
             Refusal: the request is not allowed.
@@ -207,20 +214,20 @@ class _Console:
         headers = exchange.headers
         host, origin = headers.get("host", ""), headers.get("origin")
         try:
-            host_name, origin_host = urlsplit(f"//{host}").hostname, urlsplit(origin or "").netloc
+            urlsplit(f"//{host}")
+            origin_host = urlsplit(origin or "").netloc
         except ValueError:
             raise Refusal(HTTPStatus.BAD_REQUEST, "Host and Origin must be valid addresses.") from None
         if exchange.method not in ("GET", "POST"):
             raise Refusal(HTTPStatus.METHOD_NOT_ALLOWED, "Only GET and POST are supported.")
         exchange.body_length()
-        if not self._token and not is_loopback(host_name or ""):
-            raise Refusal(
-                HTTPStatus.FORBIDDEN, "This console accepts only local requests. Open it at 127.0.0.1."
-            )
         is_cross_origin = origin is not None and origin_host != host
         is_cross_site = headers.get("sec-fetch-site", "same-origin") != "same-origin"
         if exchange.method == "POST" and (is_cross_origin or is_cross_site):
             raise Refusal(HTTPStatus.FORBIDDEN, "Forms can be submitted only from the console's own pages.")
+
+    def _is_token(self, text: str) -> bool:
+        return hmac.compare_digest(text.encode(), self._token.encode())
 
     def _cookie_name(self, headers: Mapping[str, str]) -> str:
         """Return the login cookie's name. It includes the port, because browsers share cookies across ports."""
@@ -239,7 +246,7 @@ class _Console:
     async def _log_in(self, exchange: Exchange, submitted_token: str) -> None:
         """Set the login cookie and redirect if the token is correct; otherwise show the login form."""
         headers = exchange.headers
-        if hmac.compare_digest(submitted_token.encode(), self._token.encode()):
+        if self._is_token(submitted_token):
             secure_flag = (
                 "; Secure" if headers.get("x-forwarded-proto", "").partition(",")[0] == "https" else ""
             )
@@ -257,7 +264,7 @@ class _Console:
                 tag("input", name="token", type="password", autocomplete="current-password", autofocus=True),
             ),
             tag("button", "Open", class_="good"),
-            tag("p", "Use the configured token, or the one printed at startup.", class_="empty"),
+            tag("p", "Use the configured token, or open the address printed at startup.", class_="empty"),
             method="post",
             action="/",
             class_="login",

@@ -26,6 +26,7 @@ from codemojex.net.bot_api import AiohttpRequest, NotTelegram
 from emq import console
 from tests.bot.webhooks import SECRET, FakeIntake, listening, post
 from tests.limits.registry import Case, exceeds
+from tests.support.console_login import login_cookie, without_token
 
 BLOCK = b" " * 2**16
 GIBIBYTE = 2**30
@@ -78,7 +79,8 @@ async def assert_each_listener_refuses(status: int, **request) -> None:
 
 async def post_form(form: str) -> int:
     async with console.serving(console.Site(None)) as url, ClientSession() as http:
-        return (await http.post(url, data=form)).status
+        cookie = await asyncio.to_thread(login_cookie, url)
+        return (await http.post(without_token(url), data=form, headers={"Cookie": cookie})).status
 
 
 @exceeds("emq.http.budget.HEAD_BYTES")

@@ -13,6 +13,7 @@ import emq
 from emq import console
 from emq.console.markup import Html
 from emq.console.site import Page, Request
+from tests.support.console_login import login_cookie, without_token
 
 HOSTILE = "<script>alert(1)</script>\x1b[2J\u202e\"'"
 FOREIGN_COOKIES = {
@@ -43,7 +44,10 @@ async def press(
 
 
 def ask(address: str, method: str = "GET", path: str = "/", body: str = "", **headers: str) -> HTTPResponse:
+    """Send a request. If ``address`` carries a token, log in first."""
     where = urlsplit(address)
+    if where.query:
+        headers["Cookie"] = login_cookie(address)
     line = HTTPConnection(where.hostname or "", where.port)
     named = {name.replace("_", "-"): value for name, value in headers.items()}
     line.request(method, path, body or None, named)
@@ -81,7 +85,7 @@ def words(page):
 
 async def scrape(address, **headers):
     def fetch():
-        with ask(address, "GET", "/metrics", Connection="close", **headers) as response:
+        with ask(without_token(address), "GET", "/metrics", Connection="close", **headers) as response:
             return response.status, response.read().decode()
 
     return await asyncio.to_thread(fetch)

@@ -17,6 +17,7 @@ from emq.errors import MalformedArgument
 from tests.emq.control.console import HOSTILE, ask, get, press
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, fill
+from tests.support.console_login import without_token
 
 PAYLOADS = {
     HOSTILE.encode(): "&lt;script&gt;alert(1)&lt;/script&gt;\\u001b[2J\\u202e&quot;&#x27;",
@@ -117,8 +118,6 @@ async def test_loopback_console_rejects_foreign_hosts_and_cross_site_posts(make:
             return (await asyncio.to_thread(ask, address, *words, **headers)).status
 
         assert b"hello you" in await asyncio.to_thread(lambda: ask(address, "GET", "/mine/you").read())
-        assert await status("GET", "/", Host="localhost:9") == 200, "through a tunnel"
-        assert await status("GET", "/", Host="evil.example") == 403, "a name that leads here"
         pause = "POST", f"/queue/{queue}", "do=pause"
         assert await status(*pause, Origin="http://evil.example") == 403
         assert await status(*pause, Origin="null") == 403
@@ -133,18 +132,20 @@ async def test_loopback_console_rejects_foreign_hosts_and_cross_site_posts(make:
                 pass
 
 
-async def test_public_console_requires_the_token(make: Maker, queue: str) -> None:
+@pytest.mark.parametrize("host", ["127.0.0.1", "0.0.0.0"])  # noqa: S104
+async def test_console_requires_the_token_that_its_address_carries(
+    make: Maker, queue: str, host: str
+) -> None:
     with pytest.raises(MalformedArgument, match="at least 16"):
         async with console.serving(console.Site(make.conn), token="short"):
             pass
-    anywhere = "0.0.0.0"  # noqa: S104
-    async with console.serving(console.Site(make.conn, [queue]), host=anywhere) as address:
-        token = urlsplit(address).query
+    async with console.serving(console.Site(make.conn, [queue]), host=host) as printed:
+        address, token = without_token(printed), urlsplit(printed).query
         assert len(token) > 30
 
         without = await asyncio.to_thread(ask, address)
         wrong = await asyncio.to_thread(ask, address, "POST", "/", urlencode({"token": "Ω" * 20}))
-        right = await asyncio.to_thread(ask, address, "GET", f"/?{token}")
+        right = await asyncio.to_thread(ask, address, "GET", f"/?{token}", Accept="text/html")
 
         # The token is exchanged for a cookie that does not contain it, and is removed from the URL.
         assert (without.status, wrong.status, right.status) == (401, 401, 303)

@@ -1,8 +1,12 @@
-"""The console ignores other applications' cookies and serves only the queues it was given."""
+"""The console always needs a token, ignores other applications' cookies, and serves only the queues it was given."""
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import AsyncIterator
+from functools import partial
+from urllib.parse import urlsplit
+from urllib.request import ProxyHandler, build_opener
 
 import pytest
 
@@ -10,9 +14,10 @@ from emq import console
 from emq.cli.console import read_token
 from emq.console.pages import TABS
 from emq.console.site import Request
-from tests.emq.control.console import FOREIGN_COOKIES, get, send
+from tests.emq.control.console import FOREIGN_COOKIES, get, scrape, send
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A
+from tests.support.console_login import login_cookie, without_token
 
 TOKEN = "sixteen-characters-or-more"
 
@@ -24,7 +29,48 @@ async def address(make: Maker, queue: str) -> AsyncIterator[str]:
 
 
 async def log_in(address: str) -> str:
-    return (await send(address, "GET", f"/?token={TOKEN}")).headers["Set-Cookie"].partition(";")[0]
+    return await asyncio.to_thread(login_cookie, f"{address}?token={TOKEN}")
+
+
+@pytest.mark.parametrize("host", ["127.0.0.1:9280", "console.example"], ids=["another user", "a proxy"])
+async def test_on_loopback_nothing_is_shown_or_changed_without_the_token(
+    make: Maker, queue: str, host
+) -> None:
+    async with console.serving(console.Site(make.conn, [queue])) as printed:
+        request = partial(send, without_token(printed), Host=host)
+
+        for path in ("/", "/?token=", f"/?token={TOKEN}", f"/queue/{queue}/dead", "/tasks", "/workers"):
+            for accept in ("text/html", "text/event-stream", "*/*"):
+                assert (await request("GET", path, Accept=accept)).status == 401
+        for form in ("do=pause", "do=pause&token="):
+            assert (await request("POST", f"/queue/{queue}", form)).status == 401
+        login = await request("GET", f"/?{urlsplit(printed).query}", Accept="text/html")
+        assert (await request(Cookie=login.headers["Set-Cookie"].partition(";")[0])).status == 200
+
+    assert not await make.conn.queue(queue).admin.paused()
+
+
+async def test_a_program_without_cookies_can_fetch_the_printed_address(make: Maker, queue: str) -> None:
+    async with console.serving(console.Site(make.conn, [queue])) as printed:
+        with await asyncio.to_thread(build_opener(ProxyHandler({})).open, printed) as response:
+            page = (await asyncio.to_thread(response.read)).decode()
+
+    assert (queue in page, printed.partition("=")[2] in page) == (True, False)
+
+
+async def test_a_configured_token_is_not_in_the_printed_address(address: str) -> None:
+    assert address == without_token(address)
+
+
+@pytest.mark.parametrize(
+    ("listen", "host", "status"),
+    [("127.0.0.1", "localhost:9", 200), ("127.0.0.1", "console.example", 401), ("0.0.0.0", "localhost", 401)],  # noqa: S104
+)
+async def test_metrics_are_open_only_on_loopback(make: Maker, queue: str, listen, host, status) -> None:
+    async with console.serving(console.Site(make.conn, [queue]), host=listen) as printed:
+        local = f"http://127.0.0.1:{urlsplit(printed).port}/"
+
+        assert (await scrape(local, Host=host))[0] == status
 
 
 @pytest.mark.slow

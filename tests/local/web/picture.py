@@ -133,7 +133,8 @@ async def screenshot_console(
     page = await browser.new_page(
         viewport={"width": width, "height": height}, color_scheme=scheme, device_scale_factor=_SCALE
     )
-    await page.goto(address)
+    await page.goto(address)  # this logs in, and leads to the first page
+    await page.goto(address.partition("?")[0])
     await expect(page.locator("#pulse[data-state=live]")).to_be_visible()
     await page.screenshot(path=to)
     await page.close()
@@ -166,8 +167,8 @@ async def consoles() -> AsyncIterator[dict[str, str]]:
                 await asyncio.sleep(_WARM_UP_S)
                 yield {
                     "console": address,
-                    "tasks": f"{address}tasks",
-                    "dead-letters": f"{address}queue/default/dead",
+                    "tasks": address.replace("?", "tasks?"),
+                    "dead-letters": address.replace("?", "queue/default/dead?"),
                     "health": health,
                 }
                 writing.cancel()

@@ -10,6 +10,7 @@ from tests.emq.control.console import call, fail
 from tests.emq.core.makers import Maker
 from tests.emq.journals import add_runs, add_worker, runs_of
 from tests.local.web.tab import CONTRAST, PHONE
+from tests.support.console_login import without_token
 
 DESKTOP = (1280, 800)
 WIDTHS = "[document.documentElement.scrollWidth, innerWidth]"
@@ -87,8 +88,9 @@ async def test_an_operator_follows_the_first_page_and_retries_one_task(
         await add_worker(jobs, "web-1", running=[(emq.mint("JOB"), mail, 0)])
         await add_worker(jobs, "web-2", silent_ms=60_000)
         page = await browser.new_page()
+        await page.goto(address)
         for path in ("workers", "tasks", f"queue/{queue}/task?name={mail}", f"queue/{queue}/repeats", ""):
-            await page.goto(address + path)
+            await page.goto(without_token(address) + path)
             await check_layout(page)
 
         await page.get_by_role("link", name="Dead letters").click()

@@ -326,7 +326,7 @@ def test_console_shows_a_dead_letter_and_stops_at_ctrl_c() -> None:
 
     with running("serving", "console", "--listen", "0", "--json") as line:
         address = json.loads(line)["url"]
-        with browser.open(f"{address}queue/mail/job?id={dead}", timeout=TIMEOUT_S) as page:
+        with browser.open(address.replace("?", f"queue/mail/job?id={dead}&"), timeout=TIMEOUT_S) as page:
             assert NAME in page.read().decode()
         second_console = cmd(f"emq console --listen {urlsplit(address).port}", code=1)
         assert b"Unknown error" not in second_console.stderr
