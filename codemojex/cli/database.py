@@ -6,7 +6,7 @@ import sys
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import asdict
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -19,9 +19,10 @@ from codemojex.concurrency import runtime
 from codemojex.config.settings import Settings, settings_file
 
 if TYPE_CHECKING:
+    from codemojex.process.right_database import NewerBackups
     from codemojex.store.backups.transfer import Progress
 
-db = typer.Typer(help="Upgrade, check or copy the database.", no_args_is_help=True)
+db = typer.Typer(help="Upgrade, check, accept or copy the database.", no_args_is_help=True)
 
 BackupFile = Annotated[Path, typer.Argument(metavar="FILE", help="The backup file.", show_default=False)]
 
@@ -97,6 +98,38 @@ def db_downgrade(
     _print_result(settings, as_json, lines, {"revision": target_revision, "backup": backup_file})
 
 
+@db.command("accept")
+def db_accept(as_json: Json = False) -> None:
+    """Confirm that the database is the right one, although the bot has newer backups.
+
+    Run this if the bot refuses a database that you or its provider have set back on purpose. It records the present
+    time as the database's last use, and changes nothing else. The newer backups stay in rotation.
+    """
+    settings = load_admin_settings()
+    from codemojex.process.right_database import accept_database
+
+    newer = runtime.run(lambda: accept_database(settings))
+    lines = [f"Accepted {_display_name(settings.store_url)} as the bot's database."]
+    lines += [line for each in newer for line in _describe_rotation(settings, each)]
+    if not newer:
+        lines.append("No daily backup on this machine is newer than it.")
+    files = [each.folder / entry.name for each in newer for entry in each.entries]
+    _print_result(settings, as_json, lines, {"newer_backups": files})
+
+
+def _describe_rotation(settings: Settings, newer: NewerBackups) -> Iterator[str]:
+    """Say when rotation will delete each of the backups that were newer than an accepted database."""
+    if newer.folder != settings.backup_folder:
+        yield f"The newer backups in {newer.folder} stay until you delete them, because that is not BACKUP_DIR."
+        return
+    yield f"These backups in {newer.folder} are newer. To keep one, copy it elsewhere before rotation deletes it:"
+    for entry in newer.entries:
+        # The next backup may be taken today, and each further one a day later.
+        days = newer.catalog.backups_until_deleted(entry, settings.backups_kept) - 1
+        day = datetime.now(UTC) + timedelta(days=days)
+        yield f"  {entry.name} ({entry.describe_origin()}) will be deleted on {day:%Y-%m-%d} at the earliest."
+
+
 @db.command("check")
 def db_check(as_json: Json = False) -> None:
     """Check that this version can use the schema and that a SQLite file is intact. Exits with 1 if not."""
@@ -149,12 +182,10 @@ def db_copy(
     settings = load_admin_settings()
     from codemojex.audit import audit
     from codemojex.cli.safety_backups import OtherGame
-    from codemojex.process.right_database import find_earlier_mismatch
+    from codemojex.process.right_database import require_database
     from codemojex.store import backups, revision
 
-    if mismatch := find_earlier_mismatch(settings, settings.store_url):
-        warning = f"the source may be out of date: {mismatch.describe()}. DATABASE_URL names the source."
-        echo(f"codemojex: warning: {warning}", err=True)
+    runtime.run(lambda: require_database(settings))
     now, other_game = datetime.now(UTC), OtherGame("copy", settings, target_url)
     with _progress_bar() as progress:
         result = backups.copy_database(
@@ -197,7 +228,7 @@ def backup(
     from codemojex.process.right_database import require_database
     from codemojex.store import backups
 
-    if replace and file.exists():  # an empty database must not overwrite a backup of the lost one
+    if replace:  # an empty or abandoned database must not overwrite a backup of the right one
         runtime.run(lambda: require_database(settings))
     with _reporting_unattended_failure(settings):
         result = backups.back_up(settings.store_url, file, replace=replace)
@@ -245,26 +276,17 @@ def restore(
     """
     settings = load_admin_settings()
     from codemojex.cli.safety_backups import OtherGame
-    from codemojex.process.right_database import newest_backup_at
     from codemojex.store import backups, revision
-    from codemojex.upkeep.backups.candidates import describe_candidates
-    from codemojex.upkeep.backups.status import list_candidates
 
     if settings.database_url is None:
         settings.make_home()
-    if len(candidates := list_candidates(settings)) > 1:
-        echo(
-            "codemojex: warning: this bot has run on a database that was older than its backups, so the newest "
-            f"backup may be the wrong one. Check the source of each: {describe_candidates(candidates)}.",
-            err=True,
-        )
     other_game = OtherGame("restore", settings, settings.store_url)
     result = backups.restore(
         settings.store_url,
         file,
         replace=replace,
         on_other_owner=other_game.save,
-        written_at=newest_backup_at(settings),
+        accept=True,
     )
     lines = [
         f"Restored {file} to {_display_name(settings.store_url)} "

@@ -88,13 +88,13 @@ def init(
     added_values: dict[str, str] = {}
     try:
         diagnosis = runtime.run(lambda: _diagnose(settings, saved_values))
-        if not diagnosis.loss and (folder := runtime.run(lambda: _make_separate_home_if_needed(settings))):
+        if not diagnosis.refusal and (folder := runtime.run(lambda: _make_separate_home_if_needed(settings))):
             settings = settings.model_copy(update={"codemojex_home": folder})
             added_values["CODEMOJEX_HOME"] = str(folder)
             diagnosis = runtime.run(lambda: _diagnose(settings, saved_values))
         previous_url = diagnosis.previous_url and redact_url(diagnosis.previous_url)
-        if diagnosis.loss and not previous_url:
-            raise diagnosis.loss
+        if diagnosis.refusal and not previous_url:
+            raise diagnosis.refusal
         # Retention stays off if players were left in another database, or it would delete history that is copied later.
         if is_new := not previous_url and revision.is_new(settings.store_url):
             added_values |= _absent(file, _DEFAULT_RETENTION_DAYS)
@@ -134,8 +134,8 @@ def init(
                 "To copy them, stop the bot and run this with the new DATABASE_URL as TARGET_URL:\n"
                 f"  DATABASE_URL={shlex.quote(previous_url)} codemojex{option} db copy TARGET_URL"
             )
-        if diagnosis.loss:
-            echo(f"If that database is gone, you need a backup instead. {diagnosis.loss}")
+        if diagnosis.refusal:
+            echo(f"If that database is gone, you need a backup instead. {diagnosis.refusal}")
         if ok:
             echo(
                 f"\nTo give the bot a picture, send /setuserpic to @BotFather, and then this photo:\n  {_PICTURE}"

@@ -68,7 +68,7 @@ PROCESS_METRICS = {
         "Free disk space for SQLite (`database`) and embedded Valkey (`queue`).", "part"
     ),
     "codemojex_check_failing": _gauge(
-        "1 while a check fails or warns: `disk`, `backup disk`, `backups`, `old database`, the checks of outcomes, "
+        "1 while a check fails or warns: `disk`, `backup disk`, `backups`, the checks of outcomes, "
         "and in a bot also `webhook`, `mini app` and `certificate`.",
         "check",
     ),

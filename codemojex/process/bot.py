@@ -197,7 +197,10 @@ def _daily_parts(app: App, bot_id: int) -> list[Part]:
     may_span_machines = database_file is None and settings.redis_url is not None
     lease = BackupLease(app.queue.command, bot_id) if may_span_machines else None
     folder = BackupFolder(settings.backup_folder, bot_id)
-    scheduler = BackupScheduler(settings, folder, database_file, app.clock, lease, check.check)
+    read_written_at = partial(app.store.read, deployment.written_at)
+    scheduler = BackupScheduler(
+        settings, folder, database_file, app.clock, read_written_at, lease, check.check
+    )
     return [*parts, Part("backups", scheduler.run, scheduler.stop)]
 
 

@@ -1,11 +1,11 @@
-"""Answer the question "is this the right database?" for startup, `init` and `doctor`, by comparing it with the backups.
+"""Answer the question "is this the right database?" by comparing the database with the backups.
 
-The daily backups of a wrong database would rotate the good ones away. There are two kinds:
+A bot on the wrong database would fork the game, and its daily backups would rotate the good ones away. Two kinds of
+database are therefore refused:
 
 - An unused one. Every database that a bot has backed up records that bot as its owner, so a database without an owner
-  and without players is not the one that the backups were taken from. The bot refuses it.
-- One that is older than the backups. It may be the right one after all, so the bot starts, but spares those backups.
-  Running on it makes it look current, so from then on the list of spared backups is the only evidence against it.
+  and without players is not the one that the backups were taken from.
+- One that is older than a backup. It may be the right one after all, which the operator says with `db accept`.
 """
 
 from __future__ import annotations
@@ -14,33 +14,37 @@ import asyncio
 import contextlib
 import os
 import shlex
-import time
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
+from typing import NamedTuple
 
-import structlog
-
+from codemojex.config.advice import OTHER_BOT_ADVICE
 from codemojex.config.errors import CommandError
 from codemojex.config.settings import Settings
-from codemojex.process.connections import read_database_usage
-from codemojex.store.errors import MalformedDatabaseUrl, SchemaMissing, StoreError
-from codemojex.store.urls import database_url, display_url
+from codemojex.process.connections import open_database_at, read_database_usage
+from codemojex.store import deployment
+from codemojex.store.clock import database_time
+from codemojex.store.errors import MalformedDatabaseUrl, StoreError
 from codemojex.store.usage import Usage
-from codemojex.upkeep.backups.candidates import Candidate, describe_candidates, find_candidates
-from codemojex.upkeep.backups.catalog import Catalog, catalog_file, read_catalog
-from codemojex.upkeep.backups.folder import BackupFolder
-from codemojex.upkeep.backups.spared import Mismatch, dated_backups, find_mismatch
-from codemojex.upkeep.backups.status import backup_folders, list_spared
+from codemojex.upkeep.backups.catalog import Catalog, Entry, catalog_file, read_catalog, source_name
+from codemojex.upkeep.backups.status import backup_folders
 
-log = structlog.get_logger(__name__)
-
-_LOCK_TIMEOUT_S = 2.0  # a starting bot's scheduler holds the lock for a moment
+# How long a database that is in use waits for its catalog, which may be on a network mount that hangs.
+_CATALOG_TIMEOUT_S = 10.0
 
 
-class DatabaseLost(SchemaMissing):
-    """The database is missing or unused, although this bot has backups of a game."""
+class WrongDatabase(StoreError):
+    """The database is unused although this bot has backups of a game, or is older than one of those backups."""
+
+
+class NewerBackups(NamedTuple):
+    """The backups in one folder that are newer than a database, in the order of their creation."""
+
+    folder: Path
+    catalog: Catalog
+    entries: list[Entry]
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,13 +52,11 @@ class Diagnosis:
     """Why the configured database may not be the right one.
 
     Attributes:
-        loss: it is unused, although there are backups.
-        mismatches: it is older than backups that are still in rotation; by folder.
-        previous_url: it has no players, but this other database may have them, and was never found to be old.
+        refusal: the error with which a process refuses to start on it.
+        previous_url: it has no players, but this other database may have them, and is not older than the backups.
     """
 
-    loss: DatabaseLost | None = None
-    mismatches: dict[Path, Mismatch] = field(default_factory=dict)
+    refusal: WrongDatabase | None = None
     previous_url: str | None = None
 
 
@@ -68,83 +70,53 @@ async def diagnose(settings: Settings, previous_urls: Sequence[str] | None = Non
         StoreError: the configured database cannot be read.
     """
     usage = await read_database_usage(settings.store_url)
-    bot_id = settings.bot_id or usage.bot_id
-    folders = backup_folders(settings, is_bot_known=bot_id is not None)
-    catalogs = await asyncio.to_thread(_read_catalogs, folders, bot_id)
-    mismatches = _find_mismatches(catalogs, settings.store_url, usage)
+    catalogs = await _load_catalogs(settings, usage)
+    if evidence := _describe_age(catalogs, settings.store_url, usage):
+        return Diagnosis(_outdated_error(evidence))
     if usage.players:
-        return Diagnosis(mismatches=mismatches)
+        return Diagnosis()
     if previous_urls is None:
         previous_urls = [settings.model_copy(update={"database_url": None}).store_url]
     previous_url, previous_usage = await _find_players(previous_urls, settings.bot_id)
-    outdated = None
-    if previous_url:
-        outdated = await asyncio.to_thread(find_earlier_mismatch, settings, previous_url) or next(
-            iter(_find_mismatches(catalogs, previous_url, previous_usage).values()), None
-        )
-    candidates = await asyncio.to_thread(find_candidates, catalogs, bot_id)
-    if candidates and not usage.is_used:
-        # If the newest backup was taken of the configured database, the game had already left the previous one.
-        has_left = outdated or candidates[-1].entry.database == display_url(database_url(settings.store_url))
-        loss = _describe_loss(settings, candidates, outdated)
-        return Diagnosis(loss, mismatches, None if has_left else previous_url)
-    return Diagnosis(None, mismatches, None if outdated else previous_url)
-
-
-def has_backup_catalog(settings: Settings) -> bool:
-    """Return whether this bot has run with its backup folder before."""
-    folder, bot_id = settings.backup_folder, settings.bot_id
-    return folder is not None and bot_id is not None and os.path.exists(catalog_file(folder, bot_id))
-
-
-def find_earlier_mismatch(settings: Settings, url: str) -> Mismatch | None:
-    """Return the record that the database at ``url`` was older than another one's backups, while those exist."""
-    name, mismatches = display_url(database_url(url)), (mismatch for _, mismatch in list_spared(settings))
-    return next((each for each in mismatches if each.database == name and each.other_sources), None)
+    previous_age = _describe_age(catalogs, previous_url, previous_usage) if previous_url else None
+    if usage.is_used or not catalogs:
+        return Diagnosis(None, None if previous_age else previous_url)
+    folder, catalog = next(iter(catalogs.items()))
+    newest = catalog.backups[-1]
+    # If the newest backup was taken of the configured database, the game had already left the previous one.
+    has_left = previous_age or newest.database == source_name(settings.store_url)
+    return Diagnosis(_lost_error(settings, folder, newest, previous_age), None if has_left else previous_url)
 
 
 async def require_database(settings: Settings) -> None:
-    """Raise `DatabaseLost` if the database is lost, or another `StoreError` if it cannot be read."""
-    # The database is read first, so that a bot with its data never waits for the disk of its backups.
-    if not backup_folders(settings) or (await read_database_usage(settings.store_url)).is_used:
-        return
-    if loss := (await diagnose(settings)).loss:
-        raise loss
+    """Raise `WrongDatabase` if the database is lost or old, or another `StoreError` if it cannot be read."""
+    if backup_folders(settings) and (refusal := (await diagnose(settings)).refusal):
+        raise refusal
 
 
-async def spare_newer_backups(settings: Settings, usage: Usage) -> bool:
-    """Take the backups that are newer than the database out of rotation. Return False if this must be tried again."""
-    if (bot_id := usage.bot_id) is None:
-        return True
-    catalogs = await asyncio.to_thread(_read_catalogs, backup_folders(settings), bot_id)
-    for path, mismatch in _find_mismatches(catalogs, settings.store_url, usage).items():
-        try:
-            await asyncio.to_thread(_spare, BackupFolder(path, bot_id), mismatch)
-        except OSError as error:
-            log.error(
-                "cannot take the backups that are newer than the database out of rotation; retrying",
-                event_key="backup.spare_failed",
-                problem=mismatch.describe(),
-                error=str(error),
-            )
-            return False
-    return True
+async def accept_database(settings: Settings) -> list[NewerBackups]:
+    """Record the present time in the database, and return the backups that were newer than it.
 
-
-def _spare(folder: BackupFolder, mismatch: Mismatch) -> None:
-    deadline = time.monotonic() + _LOCK_TIMEOUT_S
-    while (lock := folder.lock()) is None:
-        if time.monotonic() > deadline:
-            raise TimeoutError("a backup is running")
-        time.sleep(0.05)
-    with lock:
-        folder.spare(folder.load(mismatch.at), mismatch)
-
-
-def newest_backup_at(settings: Settings) -> datetime | None:
-    """Return the time that a restored database must record, so that it does not count as older than the backups."""
-    catalogs, now = _read_catalogs(backup_folders(settings), settings.bot_id).values(), datetime.now(UTC)
-    return max((entry.at for catalog in catalogs for entry in dated_backups(catalog, now)), default=None)
+    Raises:
+        CommandError: the database holds no game, or another bot's.
+    """
+    url = settings.store_url
+    usage = await read_database_usage(url)
+    if not usage.is_used:
+        raise CommandError(
+            f"The database at {source_name(url)} holds no game to accept. Correct DATABASE_URL, or run "
+            "`codemojex db upgrade --new-game` to start afresh."
+        )
+    if settings.bot_id and usage.bot_id and settings.bot_id != usage.bot_id:
+        raise CommandError(
+            f"The database at {source_name(url)} belongs to bot {usage.bot_id}, but the token to bot "
+            f"{settings.bot_id}. To fix this, {OTHER_BOT_ADVICE}."
+        )
+    newer = _find_newer_backups(await _load_catalogs(settings, usage), url, usage)
+    if usage.written_at is not None:  # a database without that time is never refused
+        async with open_database_at(url) as store:
+            await store.transact(lambda tx: deployment.set_written_at(tx, database_time(tx)))
+    return newer
 
 
 async def allow_new_game(settings: Settings) -> list[Path]:
@@ -156,35 +128,61 @@ async def allow_new_game(settings: Settings) -> list[Path]:
     settings.token()
     if (await read_database_usage(settings.store_url)).is_used:
         raise CommandError(
-            f"The database at {display_url(database_url(settings.store_url))} already holds a game, which "
+            f"The database at {source_name(settings.store_url)} already holds a game, which "
             "--new-game never deletes. Leave out the option, or set DATABASE_URL to an empty database."
         )
-    catalogs = _read_catalogs(backup_folders(settings), settings.bot_id)
-    folders = [folder for folder in catalogs if find_candidates([folder], settings.bot_id)]
+    folders = list(_read_catalogs(backup_folders(settings), settings.bot_id))
     for folder in folders:
         catalog_file(folder, str(settings.bot_id)).unlink(missing_ok=True)
     return folders
 
 
+def has_backup_catalog(settings: Settings) -> bool:
+    """Return whether this bot has run with its backup folder before."""
+    folder, bot_id = settings.backup_folder, settings.bot_id
+    return folder is not None and bot_id is not None and os.path.exists(catalog_file(folder, bot_id))
+
+
+async def _load_catalogs(settings: Settings, usage: Usage) -> dict[Path, Catalog]:
+    """Return the catalogs to compare the database with. A game is not kept waiting for the disk of its backups."""
+    bot_id = settings.bot_id or usage.bot_id
+    folders = backup_folders(settings, is_bot_known=bot_id is not None)
+    with contextlib.suppress(TimeoutError):
+        async with asyncio.timeout(_CATALOG_TIMEOUT_S if usage.is_used else None):
+            return await asyncio.to_thread(_read_catalogs, folders, bot_id)
+    return {}
+
+
 def _read_catalogs(folders: list[Path], bot_id: int | None) -> dict[Path, Catalog]:
-    """Return the bot's catalog in each folder that has one."""
+    """Return the bot's catalog in each folder where it lists a backup."""
     catalogs = {}
     for folder in folders:
         with contextlib.suppress(OSError):  # the game must be able to start without the disk of its backups
-            if catalog := read_catalog(folder, bot_id):
+            if (catalog := read_catalog(folder, bot_id)) and catalog.backups:
                 catalogs[folder] = catalog
     return catalogs
 
 
-def _find_mismatches(catalogs: dict[Path, Catalog], url: str, usage: Usage) -> dict[Path, Mismatch]:
+def _find_newer_backups(catalogs: dict[Path, Catalog], url: str, usage: Usage) -> list[NewerBackups]:
     if not usage.is_used or usage.written_at is None:
-        return {}
-    name, now = display_url(database_url(url)), datetime.now(UTC)
-    return {
-        folder: mismatch
+        return []
+    source, now = source_name(url), datetime.now(UTC)
+    return [
+        NewerBackups(folder, catalog, entries)
         for folder, catalog in catalogs.items()
-        if (mismatch := find_mismatch(catalog, name, usage.written_at, now))
-    }
+        if (entries := catalog.newer_than(source, usage.written_at, now))
+    ]
+
+
+def _describe_age(catalogs: dict[Path, Catalog], url: str, usage: Usage) -> str | None:
+    """Return a sentence with both databases and their dates, or None if no backup is newer than the database."""
+    newer = [entry for each in _find_newer_backups(catalogs, url, usage) for entry in each.entries]
+    if not newer:
+        return None
+    return (
+        f"The database at {source_name(url)} was last used on {usage.written_at:%Y-%m-%d %H:%M} UTC, "
+        f"but this bot has a newer backup {max(newer, key=lambda entry: entry.at).describe_origin()}."
+    )
 
 
 async def _find_players(urls: Sequence[str], bot_id: int | None) -> tuple[str | None, Usage]:
@@ -200,26 +198,20 @@ async def _find_players(urls: Sequence[str], bot_id: int | None) -> tuple[str | 
     return None, Usage()
 
 
-def _describe_loss(
-    settings: Settings, candidates: list[Candidate], outdated: Mismatch | None
-) -> DatabaseLost:
-    if len(candidates) == 1:
-        [(folder, entry)] = candidates
-        recovery = (
-            f"To recover the game, run `codemojex restore {shlex.quote(str(folder / entry.name))}`, "
-            f"which is a backup {entry.describe_origin()}."
-        )
-    else:
-        recovery = (
-            "Otherwise run `codemojex restore FILE` with a backup of the right database, which may not be the newest: "
-            f"{describe_candidates(candidates)}."
-        )
-    # An alert has only the start of this message, so the backups come before the warning.
-    warning = (
-        f"Another database has players, but may be out of date: {outdated.describe()}. " if outdated else ""
+def _outdated_error(evidence: str) -> WrongDatabase:
+    # The message advises no restore, because the right database probably exists, and is newer than its backups.
+    return WrongDatabase(
+        f"{evidence} If the game is in another database, correct DATABASE_URL. If this database is the right one, "
+        "for example because its provider has set it back, run `codemojex db accept` with the same settings."
     )
-    return DatabaseLost(
-        f"The database at {display_url(database_url(settings.store_url))} is missing or empty, but this bot has "
-        f"backups of a game. If the game is elsewhere, mount its disk or correct DATABASE_URL. {recovery} {warning}"
-        "To start afresh and keep the old backups, run `codemojex db upgrade --new-game`."
+
+
+def _lost_error(settings: Settings, folder: Path, newest: Entry, previous_age: str | None) -> WrongDatabase:
+    # An alert has only the start of this message, so the backup comes before the warning.
+    warning = f"Another database has players, but is out of date. {previous_age} " if previous_age else ""
+    return WrongDatabase(
+        f"The database at {source_name(settings.store_url)} is missing or empty, but this bot has backups of a game. "
+        "If the game is elsewhere, mount its disk or correct DATABASE_URL. To recover the game, run "
+        f"`codemojex restore {shlex.quote(str(folder / newest.name))}`, which is a backup {newest.describe_origin()}. "
+        f"{warning}To start afresh and keep the old backups, run `codemojex db upgrade --new-game`."
     )

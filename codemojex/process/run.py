@@ -20,7 +20,7 @@ from codemojex.monitoring.alerts.alerter import Alerter
 from codemojex.process.alerts import make_alerter, prepare_to_send, run_with_alerts
 from codemojex.process.connections import Connections, open_connections
 from codemojex.process.queue_guard import open_guarded_connections
-from codemojex.process.right_database import require_database, spare_newer_backups
+from codemojex.process.right_database import require_database
 from codemojex.process.supervisor import Part, Supervisor
 from codemojex.process.watchdog import systemd_watchdog
 from codemojex.process.wiring import App, Overrides
@@ -193,8 +193,7 @@ async def _make_parts(
     overrides: Overrides,
     connections: Connections,
 ) -> tuple[App, list[Part]]:
-    guard = None if overrides.simulated else partial(spare_newer_backups, settings)
-    clock = overrides.clock or await SharedClock.resume(connections.store, guard)
+    clock = overrides.clock or await SharedClock.resume(connections.store)
     app = App(settings, connections, overrides, clock)
     bot: list[Part] = []
     outbound: list[Part] = []

@@ -5,21 +5,19 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
-from functools import partial
 from typing import Self
 
 import structlog
 from sqlalchemy import Connection, func, select
 
 from codemojex.concurrency.retry import sleep_unless_stopped
-from codemojex.store.deployment import MAX_RECORD_GAP, record_write_check, set_written_at
+from codemojex.store.deployment import set_written_at
 from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
 from codemojex.store.schema import deployment, updates
 from codemojex.store.steady_time import MAX_CLOCK_STEP, SteadyTime
-from codemojex.store.usage import Usage, read_usage
 
 log = structlog.get_logger(__name__)
 
@@ -29,9 +27,6 @@ _MAX_DOWNTIME = timedelta(days=1)  # longer downtime is indistinguishable from a
 # macOS has no CLOCK_BOOTTIME; its CLOCK_MONOTONIC keeps running while the machine sleeps.
 _UPTIME_CLOCK_ID: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))
 _SELECT_LAST_UPDATE_TIME = select(updates.c.seen_at).order_by(updates.c.update_id.desc()).limit(1)
-
-RecordGuard = Callable[[Usage], Awaitable[bool]]
-"""Sees the time that a database last recorded, and returns whether a new one may replace it."""
 
 
 def machine_time() -> datetime:
@@ -60,38 +55,32 @@ class SharedClock:
 
     `SteadyTime` filters out jumps in the server's clock. Running processes record the game time in the database,
     so a jump that one of them accepts reaches the others, and a process that starts during a jump can detect it.
-
-    Args:
-        guard: is asked before this clock first records the time, and again whenever the database has gone back in time,
-            as it does if a provider restores it under a running process.
     """
 
-    def __init__(self, store: Store, guard: RecordGuard | None = None) -> None:
+    def __init__(self, store: Store) -> None:
         self._store = store
-        self._guard = guard
-        self._recorded_at: datetime | None = None
         self._time: SteadyTime | None = None
         self._skew = timedelta(0)  # how far this machine is ahead of the database server
         self._stop = asyncio.Event()
 
     @classmethod
-    async def of(cls, store: Store, guard: RecordGuard | None = None) -> Self:
+    async def of(cls, store: Store) -> Self:
         """Return a clock that starts at the database server's time.
 
         Raises:
             StoreDown: the database is unavailable.
         """
-        clock = cls(store, guard)
+        clock = cls(store)
         await clock.refresh()
         return clock
 
     @classmethod
-    async def resume(cls, store: Store, guard: RecordGuard | None = None) -> Self:
+    async def resume(cls, store: Store) -> Self:
         """Like `of`, but start at the last time recorded in the database if the server's time is implausibly far off.
 
         Use this for work that ends games or deletes data.
         """
-        clock = await cls.of(store, guard)
+        clock = await cls.of(store)
         recorded_at, now = await store.read(clock._recorded_time), clock()
         if recorded_at is not None and not -MAX_CLOCK_STEP <= now - recorded_at <= _MAX_DOWNTIME:
             clock._start_at(recorded_at).follow(now)
@@ -126,7 +115,8 @@ class SharedClock:
         await self.refresh()
         if self._has_unconfirmed_jump and (recorded_at := await self._store.read(self._recorded_time)):
             self.confirm(recorded_at)
-        await self._record()
+        now = self()
+        await self._store.transact(lambda tx: set_written_at(tx, now), durable=False)
 
     async def run(self) -> None:
         """Call `sync` regularly until `stop`."""
@@ -152,17 +142,6 @@ class SharedClock:
     def _system_time(self) -> datetime:
         """Estimate the database server's time without a query."""
         return machine_time() - self._skew
-
-    async def _record(self) -> None:
-        last_at, now, write = self._recorded_at, self(), partial(self._store.transact, durable=False)
-        if last_at is None or not await write(lambda tx: record_write_check(tx, now)):
-            usage = await self._store.read(partial(read_usage, count_up_to=1))
-            # The stored time is also old after an outage, or after the machine has slept. Then it is still our own.
-            is_own = last_at and usage.written_at and usage.written_at >= last_at - MAX_RECORD_GAP
-            if self._guard and not is_own and not await self._guard(usage):
-                return
-            await write(lambda tx: set_written_at(tx, now))
-        self._recorded_at = now
 
     def _recorded_time(self, tx: Connection) -> datetime | None:
         """Return the game's time when a process last ran; None if none has recorded it."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from datetime import datetime, timedelta
+from datetime import datetime
 
 from sqlalchemy import Connection, case, exists, func, select, text
 
@@ -10,9 +10,6 @@ from codemojex.store.schema import deployment
 from codemojex.store.statements import upsert
 
 _ROW_ID = 1
-
-MAX_RECORD_GAP = timedelta(minutes=5)
-"""How far `written_at` may lag behind a running game. A crash or a failover can lose its last few updates."""
 
 
 def claim_owner(tx: Connection, bot_id: int) -> int:
@@ -33,20 +30,9 @@ def known_owner(tx: Connection) -> int | None:
     return tx.execute(select(deployment.c.bot_id)).scalar_one_or_none()
 
 
-def record_write_check(tx: Connection, now: datetime) -> bool:
-    """Test that the database is writable by storing ``now``. This fails if the disk is full or the server read-only.
-
-    Returns:
-        False if the stored time was kept, because it is over `MAX_RECORD_GAP` old. It is then the only evidence that
-        the database may be older than its backups, and only `SharedClock` replaces it.
-    """
-    insert, stored = (
-        upsert(tx.dialect.name, deployment).values(id=_ROW_ID, written_at=now),
-        deployment.c.written_at,
-    )
-    new_time = case((stored < now - MAX_RECORD_GAP, stored), else_=insert.excluded.written_at)
-    query = insert.on_conflict_do_update(index_elements=["id"], set_={"written_at": new_time})
-    return bool(tx.execute(query.returning(stored)).scalar_one() == now)
+def record_write_check(tx: Connection, now: datetime) -> None:
+    """Test that the database is writable by storing ``now``. This fails if the disk is full or the server read-only."""
+    set_written_at(tx, now)
 
 
 def wait_for_standby(tx: Connection) -> None:
@@ -60,7 +46,11 @@ def written_at(tx: Connection) -> datetime | None:
 
 
 def set_written_at(tx: Connection, now: datetime) -> None:
-    """Record the game time, however old the stored one is."""
+    """Record the game time as the database's last use.
+
+    Only a running process, or an operator who accepts the database, may do this. An old time is the only evidence that
+    a database is older than its backups.
+    """
     _set_column(tx, "written_at", now)
 
 

@@ -276,12 +276,12 @@ groups:
           summary: The disk that holds the data is nearly full
           description: "Delete old logs and backups, set retention periods, or enlarge the disk."
       - alert: BackupsFailing
-        expr: max(codemojex_check_failing{check=~"backups|old database"}) == 1
+        expr: max(codemojex_check_failing{check="backups"}) == 1
         for: 15m
         labels:
           severity: ticket
         annotations:
-          summary: The last backup failed or is overdue, or the database is older than its backups
+          summary: The last backup failed or is overdue
           description: "Run `codemojex doctor` to see the cause."
       - alert: CertificateExpiring
         expr: max(codemojex_check_failing{check="certificate"}) == 1

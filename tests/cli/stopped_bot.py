@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-from contextlib import aclosing
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -12,11 +11,9 @@ import pytest
 
 from codemojex.config.settings import Settings
 from codemojex.local.telegram import LocalTelegram
-from codemojex.process.right_database import spare_newer_backups
 from codemojex.store import backups, deployment, revision
-from codemojex.store.clock import SharedClock
-from codemojex.store.engine import open_store
 from codemojex.store.schema import metadata
+from codemojex.upkeep.backups.catalog import Catalog, read_catalog
 from codemojex.upkeep.backups.folder import BackupFolder
 from tests.store.backups.support import add_player, connected, execute
 from tests.support.commands import run_in_folder
@@ -59,12 +56,22 @@ class Bot:
         with connected(url or self.url) as tx:
             deployment.set_written_at(tx, at)
 
-    def take_daily_backup(self, at: datetime | None = None, *, url: str | None = None, kept: int = 1) -> Path:
+    def catalog(self) -> Catalog:
+        return read_catalog(self.backups.path, self.id)
+
+    def take_daily_backup(
+        self,
+        at: datetime | None = None,
+        *,
+        url: str | None = None,
+        kept: int = 1,
+        written_at: datetime | None = None,
+    ) -> Path:
         with self.backups.lock():
             catalog = self.backups.load(now := at or datetime.now(UTC))
             self.backups.prepare_partial()
             backups.back_up(url or self.url, self.backups.partial_file, require_pg_dump=False)
-            entry = self.backups.add(catalog, now, url or self.url)
+            entry = self.backups.add(catalog, now, url or self.url, written_at)
             self.backups.rotate(catalog, kept)
         return self.backups.path / entry.name
 
@@ -82,7 +89,12 @@ class Bot:
 
     async def run(self, *words: str, code: int | None = 0, **variables: str) -> str:
         environment = self.environment | {"PATH": "/usr/bin:/bin"} | variables
-        if words[0] in ("up", "bot"):  # these handle signals, so they need a process of their own
+        if words[0] in (
+            "up",
+            "bot",
+            "worker",
+            "notifier",
+        ):  # these handle signals, so they need a process of their own
             process = Program.start(
                 "bot", ["codemojex", *words], environment, self.folder, self.folder / "log"
             )
@@ -119,19 +131,7 @@ def settings_of(bot, **changes):
     return Settings(None, **values | changes)
 
 
-async def clock_of(bot, store, **changes):
-    return await SharedClock.of(store, lambda usage: spare_newer_backups(settings_of(bot, **changes), usage))
-
-
-async def start(bot, **changes):
-    """Do what a starting process does with the time, with its health check going first."""
-    async with aclosing(open_store(changes.get("database_url", bot.url))) as store:
-        clock = await clock_of(bot, store, **changes)
-        await store.transact(lambda tx: deployment.record_write_check(tx, clock()))
-        await clock.sync()
-
-
-async def doctor(bot, what="old database", **variables):
+async def doctor(bot, what="lost data", **variables):
     report = json.loads(await bot.run("doctor", "--preflight", "--json", code=None, **variables))
     return [finding for finding in report["findings"] if finding["what"] == what]
 

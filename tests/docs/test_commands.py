@@ -190,7 +190,9 @@ def section(heading):
 
 
 def rows(home: Path):
-    return contents(f"sqlite:///{home / DATABASE}")
+    """Return every row, but not the time of the database's last use, which a restore renews."""
+    tables, index = contents(f"sqlite:///{home / DATABASE}"), schema.deployment.c.keys().index("written_at")
+    return tables | {"deployment": {row[:index] + row[index + 1 :] for row in tables["deployment"]}}
 
 
 @pytest.mark.slow

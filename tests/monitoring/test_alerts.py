@@ -121,7 +121,7 @@ def _miniapp_error(reason: str) -> Trigger:
     return trigger
 
 
-_CHECKS = ("disk", "backups", "old database", "webhook", "mini app", "certificate")
+_CHECKS = ("disk", "backups", "webhook", "mini app", "certificate")
 
 
 def _checks(failing: str = "") -> SimpleNamespace:
@@ -213,7 +213,6 @@ _NO_JOBS = Counts(0, 0, 0, 0)
 METRIC_TRIGGERS: dict[tuple[str, ...], Trigger] = {
     ("codemojex_burst_held",): _set("bursts.held", lambda: lambda: 1),
     ("codemojex_chats_waiting",): _set("outbound.notifier.waiting", lambda: lambda: 1),
-    ("codemojex_check_failing", "old database"): _set("checks", _checks("old database")),
     **{("codemojex_check_failing", name): _set("outcomes", _outcomes(name)) for name in _OUTCOME_CHECKS},
     ("codemojex_database_repeats_total",): _set("store.counts.repeated", 1),
     ("codemojex_games_settled_total",): _set("worker.counts.settled", 1),

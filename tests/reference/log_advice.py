@@ -23,7 +23,6 @@ ADVICE = {
     "alert.send_failed": "`codemojex doctor` shows whether the bot can write to `OPERATOR_CHAT_ID`.",
     "backup.delete_failed": "Delete the file, or let the bot's user delete it.",
     "backup.failed": "`error` has the cause and the fix. Earlier backups are kept.",
-    "backup.spare_failed": "Check `DATABASE_URL`, and copy the backups elsewhere until the error is gone.",
     "bot.menu_deleted": _SHARED_TOKEN,
     "bot.profile_failed": "Games are unaffected. Restart the bot to try again.",
     "burst.database_unavailable": _DATABASE,

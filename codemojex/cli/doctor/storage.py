@@ -5,19 +5,16 @@ from __future__ import annotations
 import contextlib
 import shlex
 from collections.abc import Sequence
-from datetime import UTC, datetime
 
 from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.settings import Settings
 from codemojex.monitoring.checks.data import AUDIT_FIX, data_findings
-from codemojex.monitoring.checks.files import mismatch_finding
 from codemojex.process.connections import open_database, run_audit
 from codemojex.process.right_database import Diagnosis, diagnose
 from codemojex.store import deployment
 from codemojex.store.clock import SharedClock
 from codemojex.store.errors import StoreError
 from codemojex.store.integrity import check_integrity
-from codemojex.upkeep.backups.status import list_candidates, list_spared
 from codemojex.upkeep.daily_check import inspection
 
 # With fewer guesses, the size is mostly that of the empty tables and says nothing about growth.
@@ -75,14 +72,12 @@ def _retention_finding(settings: Settings) -> Finding:
 
 
 async def check_right_database(settings: Settings) -> list[Finding]:
-    """Report the signs that the game is in another database, and the backups that were spared because of them."""
+    """Report the signs that the game is in another database."""
     diagnosis, findings = Diagnosis(), []
     with contextlib.suppress(StoreError):  # the database check reports one that cannot be read
         diagnosis = await diagnose(settings)
-    if diagnosis.loss:
-        findings.append(Finding(LOST_DATA, Level.FAILED, str(diagnosis.loss)))
-    for folder, mismatch in (*list_spared(settings), *diagnosis.mismatches.items()):
-        findings.append(mismatch_finding(folder, mismatch, datetime.now(UTC), list_candidates(settings)))
+    if diagnosis.refusal:
+        findings.append(Finding(LOST_DATA, Level.FAILED, str(diagnosis.refusal)))
     if diagnosis.previous_url:
         detail = f"DATABASE_URL names a database without players, but the SQLite file in {settings.home} may have some"
         command = f"DATABASE_URL={shlex.quote(diagnosis.previous_url)} codemojex db copy TARGET_URL"

@@ -4,32 +4,19 @@ from __future__ import annotations
 
 import contextlib
 import os
-from collections.abc import Sequence
 from datetime import datetime, timedelta
-from itertools import groupby
 from pathlib import Path
 
 from codemojex.config.settings import Settings
 from codemojex.monitoring.findings import OFF, EarlyWarning, Finding, Level
 from codemojex.store.errors import StoreError
 from codemojex.store.urls import database_url
-from codemojex.upkeep.backups.candidates import Candidate, describe_candidates
-from codemojex.upkeep.backups.spared import Mismatch
 from codemojex.upkeep.backups.status import BackupStatus
 from emq.monitoring.display import format_age
 
 # A disk rarely shows exactly zero, because a write that does not fit gives its blocks back.
 _FULL_BELOW_BYTES = 1_000_000
 _LOW_BELOW_SHARE, _MAX_LOW_BYTES = 0.1, 2_000_000_000
-
-OLD_DATABASE = "old database"
-# Spared backups may be kept for months. A warning that lasted as long would suppress the alert about the next mistake.
-_WARN_OF_MISMATCH_FOR = timedelta(days=1)
-_MISMATCH_FIX = (
-    "check DATABASE_URL first, because players may be seeing old data. If it is wrong, correct it and restart. "
-    "Only if the right database is gone or has been set back, restore a backup of it, which may not be the "
-    "newest{candidates}. Delete the spared files when you no longer need them"
-)
 
 _FIX_BY_DISK = {
     "disk": "delete old logs and backups, or enlarge the disk; never delete a -wal file",
@@ -83,20 +70,6 @@ def _disk_finding(name: str, folder: Path, usage: os.statvfs_result) -> Finding:
 
 def _format_size(size_bytes: int) -> str:
     return f"{size_bytes / 1e9:,.1f} GB" if size_bytes >= 1e9 else f"{size_bytes / 1e6:.0f} MB"
-
-
-def mismatch_finding(
-    folder: Path, mismatch: Mismatch, now: datetime, candidates: Sequence[Candidate] = ()
-) -> Finding:
-    """Report backups that were found to be newer than the database. After a day, the warning becomes a note."""
-    names = "; ".join(
-        ", ".join(entry.name for entry in entries) + (f" (of {source})" if source else "")
-        for source, entries in groupby(mismatch.backups, lambda entry: entry.database)
-    )
-    detail = f"on {mismatch.at:%Y-%m-%d}, {mismatch.describe()}. The bot spares the newer backups in {folder}: {names}"
-    is_recent = abs(now - mismatch.at) < _WARN_OF_MISMATCH_FOR
-    fix = _MISMATCH_FIX.format(candidates=f": {describe_candidates(candidates)}" if candidates else "")
-    return (EarlyWarning if is_recent else Finding)(OLD_DATABASE, Level.NOTE, detail, fix)
 
 
 def backup_finding(status: BackupStatus, now: datetime) -> Finding:

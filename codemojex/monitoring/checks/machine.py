@@ -8,11 +8,11 @@ import time
 from datetime import UTC, datetime
 
 from codemojex.config.settings import Settings
-from codemojex.monitoring.checks.files import OLD_DATABASE, backup_finding, disk_findings, mismatch_finding
+from codemojex.monitoring.checks.files import backup_finding, disk_findings
 from codemojex.monitoring.findings import Finding, Level
 from codemojex.monitoring.probe import Probe, explain_error
 from codemojex.store.engine import Store
-from codemojex.upkeep.backups.status import list_candidates, list_spared, read_status
+from codemojex.upkeep.backups.status import read_status
 
 _INTERVAL_S = 60.0
 _TIMEOUT_S = 12.0
@@ -84,10 +84,7 @@ class MachineChecks:
     async def _check_backups(self) -> None:
         now = datetime.now(UTC)
         status = await asyncio.to_thread(read_status, self._settings, now)
-        age = Finding(OLD_DATABASE, Level.OK, "no spared backups")
-        if spared := await asyncio.to_thread(list_spared, self._settings):
-            age = mismatch_finding(*spared[-1], now, await asyncio.to_thread(list_candidates, self._settings))
-        self.last_backup_at, self._backup_findings = status.last_good_at, [backup_finding(status, now), age]
+        self.last_backup_at, self._backup_findings = status.last_good_at, [backup_finding(status, now)]
 
     async def _check_public(self) -> None:
         """Send the requests once a minute, or on every call while one fails, so that an alert rests on several."""

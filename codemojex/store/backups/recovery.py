@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import UTC, datetime
 from pathlib import Path
 
 from sqlalchemy import URL, Connection
@@ -16,10 +16,10 @@ from codemojex.store.backups import access, pg_archives, sqlite_files, tables
 from codemojex.store.backups.errors import BadBackup, DamagedBackup, NotABackup
 from codemojex.store.backups.other_owner import OnOtherOwner, check_owner
 from codemojex.store.backups.transfer import transfer
-from codemojex.store.deployment import MAX_RECORD_GAP
+from codemojex.store.clock import database_time
 from codemojex.store.errors import SchemaAhead
 from codemojex.store.urls import database_url, display_url
-from codemojex.store.usage import Usage, read_usage
+from codemojex.store.usage import read_usage
 from codemojex.store.version_table import LAST_SINGLE_COLUMN_REVISION, read_revision
 
 
@@ -48,7 +48,7 @@ class _Request:
     file: Path
     replace: bool
     on_other_owner: OnOtherOwner | None
-    written_at: datetime | None
+    accept: bool
 
 
 def restore(
@@ -57,14 +57,15 @@ def restore(
     *,
     replace: bool = False,
     on_other_owner: OnOtherOwner | None = None,
-    written_at: datetime | None = None,
+    accept: bool = False,
 ) -> RestoreResult:
     """Replace the database's contents with a backup. A failure or crash leaves them unchanged.
 
     Args:
         replace: overwrite a database that has data or is damaged.
         on_other_owner: is called before an intact game of another bot is overwritten.
-        written_at: the restored database counts as last used at this time, unless its own is later.
+        accept: record the present time as the database's last use, so that it is not refused as older than other
+            backups. A backup without such a time is never refused, and stays as it is.
 
     Raises:
         StoreError: the file is not an intact backup, or the database is in use, not empty or unavailable.
@@ -78,7 +79,7 @@ def restore(
             raise BadBackup(f"{file} is the database itself, not a backup of it.")
 
     header = _read_header(file)
-    request = _Request(target, file, replace, on_other_owner if replace else None, written_at)
+    request = _Request(target, file, replace, on_other_owner if replace else None, accept)
     if header == sqlite_files.MAGIC:
         return _restore_sqlite_file(request)
     if header.startswith(b"\x1f\x8b"):
@@ -111,8 +112,9 @@ def _restore_sqlite_file(request: _Request) -> RestoreResult:
         )
         usage = read_usage(backup, count_up_to=1)
         check_owner(target, usage.bot_id, request.on_other_owner, keeps_damaged=True)
-        written_at = _later_time(request, usage)
+        records_time = request.accept and usage.written_at is not None
         if path := access.sqlite_path(target):
+            written_at = datetime.now(UTC) if records_time else None
             replaced_database = sqlite_files.restore(
                 access.raw_connection(backup), path, replace=replace, written_at=written_at
             )
@@ -125,8 +127,8 @@ def _restore_sqlite_file(request: _Request) -> RestoreResult:
             )
         with _transaction_with_tables_dropped(target, replace) as (tx, replaced_players):
             transfer(backup, tx, backup_revision)
-            if written_at:
-                deployment.set_written_at(tx, written_at)
+            if records_time:
+                deployment.set_written_at(tx, database_time(tx))
         return RestoreResult(
             backup_revision, players, replaced_players=replaced_players, maintenance=in_maintenance
         )
@@ -144,20 +146,13 @@ def _restore_archive(request: _Request) -> RestoreResult:
         _require_complete(tx, file, backup_revision)
         if tables.HEARTBEATS_TABLE in tables.existing_names(tx):
             tx.exec_driver_sql("DELETE FROM heartbeats")
-        if written_at := _later_time(request, read_usage(tx, count_up_to=1)):
-            deployment.set_written_at(tx, written_at)
+        if request.accept and read_usage(tx, count_up_to=1).written_at is not None:
+            deployment.set_written_at(tx, database_time(tx))
         tables.analyze(tx)
         players, in_maintenance = tables.count_rows(tx, "players"), _in_maintenance(tx, backup_revision)
         return RestoreResult(
             backup_revision, players, replaced_players=replaced_players, maintenance=in_maintenance
         )
-
-
-def _later_time(request: _Request, backup: Usage) -> datetime | None:
-    """Return the time to record in the restored database, or None to keep the backup's."""
-    if request.written_at and backup.written_at and request.written_at > backup.written_at + MAX_RECORD_GAP:
-        return request.written_at
-    return None
 
 
 def _has_only_oldest_tables(tx: Connection) -> bool:

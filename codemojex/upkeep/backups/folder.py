@@ -14,9 +14,7 @@ from typing import BinaryIO
 import structlog
 
 from codemojex import durability
-from codemojex.store.urls import database_url, display_url
-from codemojex.upkeep.backups.catalog import Catalog, Entry, catalog_file
-from codemojex.upkeep.backups.spared import Mismatch, add_spared
+from codemojex.upkeep.backups.catalog import Catalog, Entry, catalog_file, source_name
 
 log = structlog.get_logger(__name__)
 
@@ -68,10 +66,15 @@ class BackupFolder:
         with contextlib.suppress(FileNotFoundError):
             shutil.rmtree(self.partial_file.parent)
 
-    def add(self, catalog: Catalog, at: datetime, url: str) -> Entry:
+    def add(self, catalog: Catalog, at: datetime, url: str, written_at: datetime | None = None) -> Entry:
         """Name and list the verified `partial_file`, which is a backup of the database at ``url``."""
-        size_bytes, database = self.partial_file.stat().st_size, display_url(database_url(url))
-        entry = Entry(name=self._unused_name(at), at=at, size_bytes=size_bytes, database=database)
+        entry = Entry(
+            name=self._unused_name(at),
+            at=at,
+            size_bytes=self.partial_file.stat().st_size,
+            database=source_name(url),
+            written_at=written_at,
+        )
         # List the file first. After a kill, an entry without a file is dropped, but a file without an entry would
         # never be rotated.
         catalog.backups.append(entry)
@@ -89,12 +92,6 @@ class BackupFolder:
                 catalog.backups.remove(entry)
             except OSError as error:  # this must not prevent new backups
                 log.warning("cannot delete an old backup", event_key="backup.delete_failed", error=str(error))
-        self.save(catalog)
-
-    def spare(self, catalog: Catalog, mismatch: Mismatch) -> None:
-        """Take backups out of rotation permanently."""
-        add_spared(self.path, self._bot_id, mismatch)  # first, so that a kill leaves no file unlisted
-        catalog.backups = [entry for entry in catalog.backups if entry not in mismatch.backups]
         self.save(catalog)
 
     def _unused_name(self, at: datetime) -> str:

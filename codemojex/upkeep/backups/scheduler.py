@@ -15,13 +15,14 @@ import structlog
 from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.config.settings import Settings
 from codemojex.store.clock import uptime_s
+from codemojex.store.errors import StoreError
 from codemojex.telemetry.redaction import collect_secrets, redact_secrets
 from codemojex.upkeep import child
 from codemojex.upkeep.backups import snapshot
-from codemojex.upkeep.backups.catalog import INTERVAL, Catalog, Failure
+from codemojex.upkeep.backups.catalog import INTERVAL, Catalog, Failure, source_name
 from codemojex.upkeep.backups.folder import BackupFolder
 from codemojex.upkeep.backups.lease import BackupLease
-from codemojex.upkeep.backups.status import list_spared, set_fallback_failure, wrong_sources
+from codemojex.upkeep.backups.status import set_fallback_failure
 from codemojex.upkeep.child import WorkFailed
 
 log = structlog.get_logger(__name__)
@@ -39,8 +40,12 @@ _MIN_SPACING_S = INTERVAL.total_seconds() / 2
 class BackupScheduler:
     """Takes a backup when the last one is a day old, then deletes those beyond BACKUPS_KEPT.
 
+    After a move to another database, it takes a backup at once. That backup is the evidence on which the abandoned
+    database is refused.
+
     Args:
         database_file: the SQLite file, or None for PostgreSQL.
+        read_written_at: returns the time that the database has last recorded.
         lease: coordinates several machines. Processes that share a folder need only its lock.
         on_damage: called if a copy is damaged, to find out whether the database or the backup's disk is at fault.
     """
@@ -51,6 +56,7 @@ class BackupScheduler:
         folder: BackupFolder,
         database_file: Path | None,
         clock: Callable[[], datetime],
+        read_written_at: Callable[[], Awaitable[datetime | None]],
         lease: BackupLease | None = None,
         on_damage: Callable[[], Awaitable[object]] | None = None,
     ) -> None:
@@ -58,6 +64,8 @@ class BackupScheduler:
         self._folder = folder
         self._database_file = database_file
         self._clock = clock
+        self._read_written_at = read_written_at
+        self._source = source_name(settings.store_url)
         self._lease = lease
         self._on_damage = on_damage
         self._succeeded_at_s = -_MIN_SPACING_S
@@ -90,59 +98,48 @@ class BackupScheduler:
                 return delay
             with lock:
                 catalog = await asyncio.to_thread(self._folder.load, self._clock())
-                sources = await asyncio.to_thread(wrong_sources, self._settings)
+                is_early = catalog.needs_early_backup(self._source, self._clock())
                 if only_prepare:
                     await asyncio.to_thread(self._folder.save, catalog)
-                elif remaining := self._time_until_due(catalog.without(sources)):
+                elif remaining := self._time_until_due(catalog, is_early):
                     delay = min(delay, remaining)
                 else:
-                    await self._take_turn(catalog, lock.fileno())
+                    await self._take_turn(catalog, lock.fileno(), is_early)
             failure = None
         except OSError as error:
             failure = self._report(error)
         await asyncio.to_thread(set_fallback_failure, self._settings, failure)
         return delay
 
-    def _time_until_due(self, catalog: Catalog) -> timedelta:
+    def _time_until_due(self, catalog: Catalog, is_early: bool) -> timedelta:
         # The differences are absolute, so that a time recorded by a clock that was far ahead delays nothing.
         now, delays = self._clock(), [timedelta(0)]
-        if latest := catalog.latest(now):
+        if not is_early and (latest := catalog.latest(now)):
             delays.append(INTERVAL - abs(now - latest.at))
             delays.append(timedelta(seconds=self._succeeded_at_s + _MIN_SPACING_S - uptime_s()))
-        if catalog.elsewhere_at:
+        if not is_early and catalog.elsewhere_at:
             delays.append(INTERVAL + _TAKEOVER_DELAY - abs(now - catalog.elsewhere_at))
         if catalog.attempted_at:
             retry_delay = min(_CHECK_INTERVAL * 2 ** min(catalog.attempts - 1, 10), _MAX_RETRY_DELAY)
             delays.append(retry_delay - abs(now - catalog.attempted_at))
         return max(delays)
 
-    async def _take_turn(self, catalog: Catalog, lock_descriptor: int) -> None:
+    async def _take_turn(self, catalog: Catalog, lock_descriptor: int, is_early: bool) -> None:
         """Take the backup unless another machine does, and record the outcome."""
-        if self._lease is None or await self._lease.acquire():
-            is_our_turn, published_at = True, None
-        else:
-            published_at = await self._lease.published_at()
-            is_our_turn = await asyncio.to_thread(self._is_wrong_backup, catalog, published_at)
-        if is_our_turn:
+        # An early backup ignores the lease, which may stand for a backup of the abandoned database.
+        if is_early or self._lease is None or await self._lease.acquire():
             try:
                 await self._back_up(catalog, lock_descriptor)
+                if is_early:
+                    catalog.note_early_backup(self._source, self._clock())
             except (WorkFailed, OSError) as error:
                 catalog.failure = self._report(error)
                 if self._on_damage and "is damaged" in str(error):
                     await self._on_damage()
-        elif published_at:
+        elif published_at := await self._lease.published_at():
             catalog.elsewhere_at = published_at
             catalog.forget_attempts()
         await asyncio.to_thread(self._folder.rotate, catalog, self._settings.backups_kept)
-
-    def _is_wrong_backup(self, catalog: Catalog, at: datetime | None) -> bool:
-        """Return whether the backup that the lease dates to ``at``, in whole seconds, is of an abandoned database."""
-        spared = [entry for _, mismatch in list_spared(self._settings) for entry in mismatch.backups]
-        sources = wrong_sources(self._settings)
-        return at is not None and any(
-            entry.database in sources and abs(entry.at - at) < timedelta(seconds=1)
-            for entry in (*catalog.backups, *spared)
-        )
 
     async def _back_up(self, catalog: Catalog, lock_descriptor: int) -> None:
         folder, at, started_at_s = self._folder, self._clock(), uptime_s()
@@ -152,9 +149,11 @@ class BackupScheduler:
         try:
             async with self._lease.held() if self._lease else contextlib.nullcontext():
                 await asyncio.to_thread(self._begin_attempt, catalog, at)
-                url = self._settings.store_url
+                url, written_at = self._settings.store_url, None
+                with contextlib.suppress(StoreError):  # the child reports what is wrong with the database
+                    written_at = await self._read_written_at()
                 await snapshot.write_snapshot(url, folder.partial_file, watched_folders, lock_descriptor)
-                entry = await asyncio.to_thread(folder.add, catalog, at, url)
+                entry = await asyncio.to_thread(folder.add, catalog, at, url, written_at)
         finally:
             await asyncio.to_thread(folder.remove_partial)
         catalog.forget_attempts()

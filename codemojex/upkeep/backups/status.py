@@ -8,11 +8,7 @@ from datetime import datetime, timedelta
 from pathlib import Path
 
 from codemojex.config.settings import Settings
-from codemojex.store.errors import StoreError
-from codemojex.store.urls import database_url, display_url
-from codemojex.upkeep.backups.candidates import Candidate, find_candidates
 from codemojex.upkeep.backups.catalog import INTERVAL, Failure, read_catalog
-from codemojex.upkeep.backups.spared import Mismatch, find_abandoned, read_spared
 
 # Long enough for a large backup, several retries, or another machine to take over.
 _OVERDUE_AFTER = timedelta(hours=6)
@@ -26,7 +22,7 @@ class BackupStatus:
 
     Attributes:
         folder: None if daily backups are off.
-        last_good_at: the last verified backup on any machine, except of `wrong_sources`; None before the first.
+        last_good_at: the last verified backup on any machine; None before the first.
         last_file: that backup; None if another machine has it.
         is_overdue: a backup has been due for six hours.
         failure: the last failure since the last good backup. With daily backups off, it is that of an unattended
@@ -51,14 +47,8 @@ def read_status(settings: Settings, now: datetime) -> BackupStatus:
         return BackupStatus(folder, failure=failure, read_error=f"Cannot read {folder}: {error.strerror}.")
     if folder is None or catalog is None:
         return BackupStatus(folder, failure=failure)
-    catalog.backups += [
-        entry for path, each in list_spared(settings) if path == folder for entry in each.backups
-    ]
-    # An abandoned database's backup shows that backups work, so correcting DATABASE_URL does not make one overdue.
-    taken_at = catalog.last_good_at(now)
-    delay = now - catalog.created_at if taken_at is None else abs(now - taken_at) - INTERVAL
-    catalog = catalog.without(wrong_sources(settings))
     latest, last_good_at = catalog.latest(now), catalog.last_good_at(now)
+    delay = now - catalog.created_at if last_good_at is None else abs(now - last_good_at) - INTERVAL
     return BackupStatus(
         folder,
         last_good_at,
@@ -77,31 +67,6 @@ def backup_folders(settings: Settings, *, is_bot_known: bool = True) -> list[Pat
     configured = settings.backup_folder if is_bot_known else None
     default = settings.default_backup_folder if settings.database_url is None else None
     return list(dict.fromkeys(filter(None, (configured, default))))
-
-
-def list_spared(settings: Settings) -> list[tuple[Path, Mismatch]]:
-    """Return the spared backups that this process can see, each with its folder. This blocks on the file system."""
-    found: list[tuple[Path, Mismatch]] = []
-    for folder in backup_folders(settings):
-        with contextlib.suppress(OSError):
-            found += [(folder, mismatch) for mismatch in read_spared(folder, settings.bot_id)]
-    return found
-
-
-def list_candidates(settings: Settings) -> list[Candidate]:
-    """Return the backups that the operator may need to restore. This blocks on the file system."""
-    return find_candidates(backup_folders(settings), settings.bot_id)
-
-
-def wrong_sources(settings: Settings) -> set[str]:
-    """Return the databases whose backups do not protect the game: the abandoned ones, except the configured one.
-
-    A source that merely differs from the configured URL is not wrong, because one database can have many URLs.
-    """
-    sources = find_abandoned(mismatch for _, mismatch in list_spared(settings))
-    with contextlib.suppress(StoreError):  # the database check reports a malformed URL
-        sources.discard(display_url(database_url(settings.store_url)))
-    return sources
 
 
 def set_fallback_failure(settings: Settings, failure: Failure | None) -> None:

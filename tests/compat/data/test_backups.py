@@ -28,7 +28,9 @@ def check_restore(release, emq_server, tmp_path):
 
         installation.command("db", "check")
         restored = read_tables(url)
-        assert losses(upgraded, restored, ignore={"heartbeats"}) == losses(restored, upgraded) == {}
+        ignore = {"deployment.written_at"}  # a restore records the present time
+        assert losses(upgraded, restored, ignore={"heartbeats", *ignore}) == {}
+        assert losses(restored, upgraded, ignore=ignore) == {}
 
     return check
 

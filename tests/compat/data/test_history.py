@@ -314,4 +314,7 @@ def test_backup_restores_over_an_upgraded_database(upgraded, tmp_path):
 
         upgraded.command("db", "check")
         after = read_tables(upgraded.database_url)
-        assert losses(before, after) == losses(after, before) == {}, recorded.name
+        ignore = {"deployment.written_at"}  # a restore records the present time
+        assert losses(before, after, ignore=ignore) == losses(after, before, ignore=ignore) == {}, (
+            recorded.name
+        )

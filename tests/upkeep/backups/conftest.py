@@ -37,9 +37,15 @@ class Bot:
         url, self.folder = settings.store_url, settings.backup_folder
         database_file = Path(url.removeprefix("sqlite:///")) if url.startswith("sqlite") else None
         folder = BackupFolder(self.folder, settings.bot_id)
-        self.scheduler = scheduler.BackupScheduler(settings, folder, database_file, time, lease)
+        self.scheduler = scheduler.BackupScheduler(
+            settings, folder, database_file, time, self._read_written_at, lease
+        )
         self.check = self.scheduler.check
         self._settings, self._time = settings, time
+        self.written_at: datetime | None = None  # set it to imitate a database that cannot be written to
+
+    async def _read_written_at(self) -> datetime:
+        return self.written_at or self._time()
 
     @property
     def status(self) -> BackupStatus:

@@ -11,11 +11,8 @@ from types import SimpleNamespace
 import pytest
 
 import emq
-from codemojex.store.urls import database_url, display_url
-from codemojex.upkeep.backups.catalog import catalog_file
-from codemojex.upkeep.backups.folder import BackupFolder
+from codemojex.upkeep.backups.catalog import catalog_file, read_catalog
 from codemojex.upkeep.backups.lease import BackupLease
-from codemojex.upkeep.backups.spared import find_mismatch
 from codemojex.upkeep.child import RESERVE_BYTES
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("snapshots")]
@@ -226,77 +223,65 @@ async def test_backup_is_taken_while_the_queue_server_is_unavailable(start):
     assert contents(bot) == ["backup 1"]
 
 
-RIGHT, ABANDONED = "postgresql://db.example/game", "postgresql://old.example/game"
+FIRST_URL, SECOND_URL = "postgresql://db.example/game", "postgresql://pooler.example/game"
 
 
-def spare_backups(path, now, url):
-    """Spare the backups, because the database at ``url`` is a month old."""
-    folder, source = BackupFolder(path, 7), display_url(database_url(url))
-    with folder.lock():
-        catalog = folder.load(now)
-        folder.spare(catalog, find_mismatch(catalog, source, now - timedelta(days=30), now))
-
-
-async def run_on_old_database(start, time, url=ABANDONED, **options):
-    bot = start(database_url=url, **options)
-    spare_backups(bot.folder, time(), url)
-    time.advance(minutes=1)
-    await bot.check()
-    time.advance(minutes=1)
-
-
-async def test_backup_of_an_abandoned_database_counts_only_while_that_is_configured(start, time, snapshots):
-    await (bot := start(database_url=RIGHT)).check()
-    await run_on_old_database(start, time)
-    right_file, wrong_file = bot.files
-
-    await (unchanged := start(database_url=ABANDONED)).check()
-    assert (snapshots.count, unchanged.status.last_file) == (2, wrong_file)
-
-    assert bot.status.last_file == right_file
-    await start(database_url=RIGHT).check()
-    await start(database_url=RIGHT).check()
-    assert (snapshots.count, bot.status.last_file) == (3, bot.files[-1])
-
-
-@pytest.mark.parametrize("is_spared", [False, True])
-async def test_lease_of_an_abandoned_database_does_not_delay_the_next_backup(
-    start, time, snapshots, tmp_path, valkey_url, queue, is_spared
+async def test_move_to_another_database_is_backed_up_at_once_despite_the_lease(
+    start, time, snapshots, valkey_url, queue
 ):
-    time.advance(seconds=0.6)  # the lease stores whole seconds
-    await start(database_url=RIGHT).check()
     async with await emq.connect(valkey_url) as connector:
-        options = {"database_url": RIGHT, "lease": BackupLease(connector.command, queue)}
-        await run_on_old_database(start, time, lease=options["lease"])
-        if is_spared:
-            spare_backups(tmp_path / "backups", time(), RIGHT)
+        lease = BackupLease(connector.command, queue)
+        await start(database_url=FIRST_URL, lease=lease).check()
+        time.advance(minutes=1)
 
-        await (bot := start(**options)).check()
-        assert (snapshots.count, bot.status.last_file) == (3, bot.files[-1])
+        for _ in range(2):
+            await (bot := start(database_url=SECOND_URL, lease=lease)).check()
 
-        # The lease of the right database's backup applies, even if that backup has been spared.
-        spare_backups(bot.folder, time(), ABANDONED)
-        await start(**options).check()
-        assert snapshots.count == 3
+    assert contents(bot) == ["backup 1", "backup 2"]
 
 
-@pytest.mark.parametrize("history", ["none", "set back", "return"])
-async def test_another_url_of_the_same_database_changes_nothing(start, time, snapshots, history):
-    await start(database_url=RIGHT).check()
-    if history == "set back":
-        await run_on_old_database(start, time, RIGHT)
-    elif history == "return":
-        await run_on_old_database(start, time)
-        await run_on_old_database(start, time, RIGHT)
+async def test_early_backup_that_fails_is_retried_after_the_usual_delay(start, time, snapshots):
+    await start(database_url=FIRST_URL).check()
+    bot, snapshots.error = start(database_url=SECOND_URL), "The disk is broken."
+    await bot.check()
+    snapshots.error = None
+
+    await bot.check()
+    assert snapshots.count == 2
+    time.advance(minutes=5)
+    await bot.check()
+    assert contents(bot) == ["backup 1", "backup 3"]
+
+
+@pytest.mark.parametrize("kept", [1, 2, 7])
+async def test_two_urls_of_one_database_do_not_rotate_its_backups_away(start, time, snapshots, kept):
+    for _ in range(10 * 4):
+        for url in (FIRST_URL, SECOND_URL):
+            await start(database_url=url, backups_kept=kept).check()
+        time.advance(hours=6)
+
+    assert snapshots.count <= 10 + 2
+
+
+async def test_url_that_changes_at_every_start_gets_three_early_backups_a_month(start, time, snapshots):
+    for port in range(6_000, 6_010):
+        await start(database_url=f"postgresql://localhost:{port}/game").check()
+    assert snapshots.count == 1 + 3
+
+    await run_days(start(database_url=FIRST_URL), time, 31)
+    await start(database_url=FIRST_URL).check()
     count = snapshots.count
-
-    await (bot := start(database_url="postgresql://role@pooler.example:6432/game")).check()
-
-    assert (snapshots.count, bot.status.last_file) == (count, bot.files[-1])
+    await start(database_url=SECOND_URL).check()
+    assert snapshots.count == count + 1
 
 
-async def test_status_survives_a_malformed_url_after_backups_were_spared(start, time):
-    await start(database_url=RIGHT).check()
-    await run_on_old_database(start, time)
+async def test_backup_of_a_database_that_cannot_be_written_to_is_not_newer_than_it(start, time):
+    bot = start()
+    bot.written_at = time() - timedelta(hours=1)
 
-    assert (bot := start(database_url="nonsense")).status.last_file == bot.files[0]
+    await bot.check()
+
+    catalog = read_catalog(bot.folder, 7)
+    [entry] = catalog.backups
+    assert catalog.newer_than(entry.database, bot.written_at, time()) == []
+    assert catalog.newer_than(entry.database, bot.written_at - timedelta(hours=1), time()) == [entry]
