@@ -1,10 +1,14 @@
-# The bot in one container; see docs/operating/container.md. Put TELEGRAM_TOKEN and any other settings in .env, then:
+# The bot in one container; see docs/operating/container.md. Put COMPOSE_PROJECT_NAME, TELEGRAM_TOKEN and any other
+# settings in .env, then:
 #
 #   docker compose up -d --wait
 #
-# The project's name also names its image and volume, which keeps them apart from those of deploy/compose.yaml.
-# Every checkout has this name, so a second bot on the machine needs its own COMPOSE_PROJECT_NAME in .env.
-name: codemojex-single
+# The project's name also names its container, image and volume. It has no default, because two checkouts with one name
+# would share them, and `down --volumes` in one would delete the other's data.
+name: >-
+  ${COMPOSE_PROJECT_NAME:?Add one line to .env.
+  A bot that this checkout has already run must use COMPOSE_PROJECT_NAME=codemojex-single, or it will start without its data.
+  A new bot must use a name of its own, such as COMPOSE_PROJECT_NAME=codemojex-123456789, with its token's first part.}
 
 services:
   bot:

@@ -1,5 +1,6 @@
 # A process for each role, with PostgreSQL and Valkey; see docs/operating/deploy.md. Most bots need only ../compose.yaml.
-# Put TELEGRAM_TOKEN, POSTGRES_PASSWORD (letters and digits) and any other settings in deploy/.env. Then, in this folder:
+# Put COMPOSE_PROJECT_NAME, TELEGRAM_TOKEN, POSTGRES_PASSWORD (letters and digits) and any other settings in deploy/.env.
+# Then, in this folder:
 #
 #   docker compose up -d --build --wait
 #   docker compose up -d --scale worker=4
@@ -19,12 +20,16 @@
 #   docker compose run --rm cli restore --replace /backups/game.backup
 #   docker compose up -d --wait
 #
-# Every checkout shares this file's containers, volumes and image, so run a test bot with ../compose.yaml instead.
 # In .env, give each comment its own line, and put single quotes around a value that contains $.
-name: codemojex
+#
+# The project's name also names its containers, volumes and image, so each bot must have its own.
+name: >-
+  ${COMPOSE_PROJECT_NAME:?Add one line to .env.
+  A bot that this checkout has already run must use COMPOSE_PROJECT_NAME=codemojex, or it will start without its data.
+  A new bot must use a name of its own, such as COMPOSE_PROJECT_NAME=codemojex-123456789, with its token's first part.}
 
 x-codemojex: &codemojex
-  image: codemojex
+  image: ${COMPOSE_PROJECT_NAME}
   pull_policy: never
   restart: always
   stop_grace_period: 15s

@@ -17,6 +17,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import httpx
+import pytest
 
 from codemojex.local.telegram import LocalTelegram
 from tests.container.container import Container
@@ -126,11 +127,20 @@ class Scenario:
 
     async def use_the_compose_files(self) -> None:
         """Validate both files, and run the single service with the variables that Compose gives it."""
-        split = self._read_compose("deploy/compose.yaml", "TELEGRAM_TOKEN=1:a\nPOSTGRES_PASSWORD=a\n")
+        split_settings = "TELEGRAM_TOKEN=1:a\nPOSTGRES_PASSWORD=a\n"
+        for name in ("compose.yaml", "deploy/compose.yaml"):
+            with pytest.raises(subprocess.CalledProcessError):  # the project has no name
+                self._read_compose(name, split_settings)
+        split = self._read_compose("deploy/compose.yaml", f"{split_settings}COMPOSE_PROJECT_NAME=split\n")
         # The worst case for the image: the example's commented defaults are set too.
         settings = re.sub(r"(?m)^#(?=\w+=)", "", (ROOT / ".env.example").read_text("utf-8"))
-        single = self._read_compose("compose.yaml", f"{settings}TELEGRAM_TOKEN={self._telegram.token}\n")
-        assert single["name"] != split["name"]
+        settings += f"TELEGRAM_TOKEN={self._telegram.token}\nCOMPOSE_PROJECT_NAME=single\n"
+        single = self._read_compose("compose.yaml", settings)
+        assert (single["name"], split["name"], split["services"]["bot"]["image"]) == (
+            "single",
+            "split",
+            "split",
+        )
         (service,) = single["services"].values()
         self._use_empty_volume()
         await self._check_new_bot(service["environment"])

@@ -47,14 +47,22 @@ def test_compose_keeps_the_data_and_backups_in_one_volume_whatever_the_settings_
     assert (str(settings.home), settings.ops_listen) == (SETTINGS["CODEMOJEX_HOME"], SETTINGS["OPS_LISTEN"])
 
 
-def test_single_service_cannot_replace_the_split_deployment():
-    assert SPLIT["name"] == "codemojex" != SINGLE["name"]
+@pytest.mark.parametrize(("file", "former_name"), [(SINGLE, "codemojex-single"), (SPLIT, "codemojex")])
+def test_project_has_no_default_name_and_the_error_gives_an_existing_bots(file, former_name):
+    required = re.fullmatch(r"\$\{COMPOSE_PROJECT_NAME:\?([^{}$]+)\}", file["name"])
+
+    assert f"COMPOSE_PROJECT_NAME={former_name}," in required[1]
+
+
+def test_single_service_has_an_image_of_its_own():
     assert "image" not in BOT  # Compose then names the image after the project, and never pulls it
 
 
 @pytest.mark.parametrize("profile", [None, "cli"])
 def test_split_deployment_builds_its_image_once_and_never_pulls_it(profile):
-    ours = [service for service in SPLIT["services"].values() if service["image"] == "codemojex"]
+    ours = [
+        service for service in SPLIT["services"].values() if service["image"] == "${COMPOSE_PROJECT_NAME}"
+    ]
     started = [service for service in ours if service.get("profiles", [None]) == [profile]]
 
     assert sum("build" in service for service in started) == 1

@@ -20,7 +20,7 @@ RESOURCES = list(yaml.safe_load_all((DEPLOY / "kubernetes.yaml").read_text("utf-
 PODS = [each["spec"]["template"] for each in RESOURCES if "template" in each["spec"]]
 CONTAINERS = [container for pod in PODS for container in pod["spec"]["containers"]]
 CONSOLE_LISTEN = "0.0.0.0:9280"
-GAME_SERVICES = [service for service in SERVICES.values() if service["image"] == "codemojex"]
+GAME_SERVICES = [service for service in SERVICES.values() if service["image"] == "${COMPOSE_PROJECT_NAME}"]
 
 
 def interpolated(value: str) -> str:
