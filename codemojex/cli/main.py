@@ -40,6 +40,7 @@ from codemojex.cli.settings import settings as show_settings
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFileError
 from codemojex.config.errors import CommandError
+from codemojex.config.file_access import restrict_settings_file
 from codemojex.config.settings import read_settings
 from codemojex.config.sources import current_file, find_sources, using_file
 from codemojex.swarm import command
@@ -273,11 +274,14 @@ def _run(*, upgrade: bool = False, set_up: bool = False, **roles: bool) -> None:
     from codemojex.process.alerts import load_with_alerts
     from codemojex.process.right_database import has_backup_catalog
     from codemojex.process.run import Roles, run
+    from emq.support.output import outlive_terminal
 
+    outlive_terminal()  # otherwise Python exits with 120, because it cannot flush the last log lines
     try:
         settings = load_settings()
     except CommandError:
         settings = runtime.run(lambda: load_with_alerts(load_settings, Roles(**roles).main))
+    restrict_settings_file()
     upgrade = upgrade and settings.database_url is None  # never auto-upgrade a database that may be shared
     # If the bot ran before, an empty database means lost data, even if this folder has no backup of it.
     create = set_up and not has_backup_catalog(settings)

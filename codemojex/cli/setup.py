@@ -26,6 +26,7 @@ from codemojex.concurrency import runtime
 from codemojex.config.comments import is_comment
 from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
+from codemojex.config.file_access import restrict_settings_file
 from codemojex.config.secret_files import FILE_VARIABLES
 from codemojex.config.settings import VARIABLE_NAMES, BadSettings, Settings, read_settings, settings_file
 from codemojex.config.sources import current_file, find_sources
@@ -85,6 +86,7 @@ def init(
         file, saved_values, None if token_from_file else settings.token(), replace
     )
     start_logs(settings)
+    restrict_settings_file()
     added_values: dict[str, str] = {}
     try:
         diagnosis = runtime.run(lambda: _diagnose(settings, saved_values))

@@ -10,6 +10,7 @@ import contextlib
 import io
 import os
 import re
+import stat
 import tempfile
 import unicodedata
 from collections import ChainMap
@@ -112,7 +113,7 @@ class EnvFile:
                 )
 
     def update(self, values: Mapping[str, str]) -> None:
-        """Write ``values`` and keep all other lines. The file is replaced atomically, as UTF-8 with mode 0600.
+        """Write ``values`` and keep all other lines. The file is replaced atomically, in UTF-8.
 
         Raises:
             EnvFileError: the file cannot be written.
@@ -229,7 +230,9 @@ def _quote(value: str) -> str:
 
 
 def replace_settings_file(path: Path, data: bytes) -> None:
-    """Replace a file atomically, with mode 0600. If root does so, the file keeps its owner, which may be a service.
+    """Replace a file atomically, with access only for its owner and, if it had any before, for its group.
+
+    If root does so, the file keeps its owner, which may be a service.
 
     Raises:
         EnvFileError: the file cannot be written.
@@ -246,7 +249,9 @@ def replace_settings_file(path: Path, data: bytes) -> None:
                 file.flush()
                 durability.sync(file.fileno())
             with contextlib.suppress(FileNotFoundError, PermissionError):
-                os.chown(temp_path, path.stat().st_uid, path.stat().st_gid)
+                status = path.stat()
+                os.chown(temp_path, status.st_uid, status.st_gid)
+                temp_path.chmod(0o600 | status.st_mode & stat.S_IRWXG)
             temp_path.replace(path)
     except OSError as error:
         raise EnvFileError(f"Cannot write the settings file {path}: {error.strerror}.") from None

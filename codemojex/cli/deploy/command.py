@@ -17,6 +17,7 @@ from codemojex.cli.common import Json, command_line, load_settings
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFileError
 from codemojex.config.errors import CommandError
+from codemojex.config.file_access import restrict_settings_file
 
 if TYPE_CHECKING:
     from codemojex.cli.deploy.machine import Machine
@@ -98,6 +99,7 @@ def _deploy(
             if root is None:
                 echo("\n".join(["", *report.describe_plan(plan), ""]))
                 _confirm(plan, yes)
+                restrict_settings_file()
         except (KeyboardInterrupt, typer.Abort):
             echo("\ncodemojex: Interrupted. Nothing was changed.", err=True)
             raise typer.Abort from None
