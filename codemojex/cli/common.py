@@ -13,13 +13,11 @@ import structlog
 import typer
 
 from codemojex.cli import echo
-from codemojex.config.advice import EXPANSION_ADVICE
 from codemojex.config.settings import (
     SETTING_NAMES,
     Settings,
     misspelt_names,
     read_settings,
-    unexpanded_names,
     unknown_names,
 )
 from codemojex.config.sources import current_file, find_sources, settings_file
@@ -49,13 +47,6 @@ def load_settings(**overrides: object) -> Settings:
             event_key="settings.unknown_in_environment",
             name=misspelt_name.name,
             meant=misspelt_name.suggestion,
-        )
-    for name in unexpanded_names():
-        log.warning(
-            "setting has shell syntax, which is not expanded; using the text as written",
-            event_key="settings.not_expanded",
-            name=name,
-            fix=EXPANSION_ADVICE,
         )
     if folder := settings.overlooked_home:
         log.warning(
@@ -119,13 +110,6 @@ def _warn_about_ignored_values(settings: Settings) -> None:
                 "setting has a # comment for a value; using its default",
                 event_key="settings.comment_ignored",
                 name=name,
-            )
-        if file and source.line and file.entries[name].blank_reference:
-            log.warning(
-                "setting refers to an unset variable; using its default",
-                event_key="settings.unset_reference",
-                name=name,
-                at=file.locate(name),
             )
     listener = (
         "webhook_listen" if settings.webhook_url else "miniapp_listen" if settings.miniapp_url else None

@@ -9,9 +9,3 @@ OTHER_BOT_ADVICE = (
     "With Compose, give each bot its own COMPOSE_PROJECT_NAME, and do not run `down --volumes`, which would delete "
     "the other bot's data and backups (see docs/operating/container.md)"
 )
-
-# It quotes no part of the value, which may be a secret.
-EXPANSION_ADVICE = (
-    "in the settings file, write a variable with braces, as in ${HOME}. Replace a $(command) with its output, and in "
-    "the environment, a variable with its value. If you correct a folder's name, move its contents too"
-)

@@ -20,7 +20,7 @@ from pathlib import Path
 
 import webencodings
 from dotenv.parser import Binding, parse_stream
-from dotenv.variables import parse_variables
+from dotenv.variables import Variable, parse_variables
 
 from codemojex import durability
 from codemojex.config.comments import is_comment
@@ -50,14 +50,14 @@ class Entry:
 
     Attributes:
         value: the value, with ``${NAME}`` references expanded.
-        blank_reference: whether the value consists only of ``${NAME}`` references that expanded to nothing.
+        bad_reference_line: the line of a ``${NAME}`` that could not be resolved, in this value or in one that it uses.
         is_comment: whether the value is empty because a comment directly follows the equals sign.
     """
 
     name: str
     line: int
     value: str = ""
-    blank_reference: bool = False
+    bad_reference_line: int | None = None
     is_comment: bool = False
 
 
@@ -95,6 +95,16 @@ class EnvFile:
     def locate(self, name: str) -> str:
         """Return the file and line that set ``name``, for a message."""
         return f"{self.path}, line {self.entries[name].line}"
+
+    def describe_bad_reference(self, name: str) -> str | None:
+        """Return an error message if the value of ``name`` depends on a ``${NAME}`` that could not be resolved."""
+        if (line := self.entries[name].bad_reference_line) is None:
+            return None
+        return (
+            f"{self.path}, line {line}: {name}: each ${{NAME}} that it uses must be a variable that the environment or "
+            "an earlier line sets, and must not be nested. Set the variable, write the value itself, or write "
+            "${NAME:-} if it may be unset."
+        )
 
     def require_separate_lines(self, names: Iterable[str]) -> None:
         """Check that no unquoted value hides an assignment to one of ``names``, as in ``A=1 NAME=2``.
@@ -139,6 +149,7 @@ class EnvFile:
     def _assignments(self) -> Iterator[Entry]:
         variables = ChainMap[str, str]({}, os.environ)
         assigned_names: set[str] = set()
+        bad_reference_lines: dict[str, int | None] = {}
         size = 0
         for binding in self._bindings:
             line, statement = _locate_statement(binding)
@@ -149,20 +160,22 @@ class EnvFile:
             # A name without an equals sign, as in a shell's `export NAME`, must not erase an earlier assignment.
             if binding.key is None or binding.value is None:
                 continue
-            value = ""
+            value, bad_line = "", None
             for atom in parse_variables(binding.value):
+                if isinstance(atom, Variable) and not bad_line:
+                    bad_line = bad_reference_lines.get(atom.name) if _can_resolve(atom, variables) else line
                 part = atom.resolve(variables)
                 if (size := size + len(part)) > MAX_BYTES:
                     raise EnvFileError(
                         f"{self.path}, line {line}: the values expand to more than {_SIZE_LIMIT_TEXT}."
                     )
                 value += part
-            variables[binding.key] = value
+            variables[binding.key], bad_reference_lines[binding.key] = value, bad_line
             assigned_names.add(binding.key.upper())
             if _UNQUOTED_NUMBER_SIGN.match(statement) and is_comment(binding.key.upper(), value):
                 yield Entry(binding.key, line, is_comment=True)
             else:
-                yield Entry(binding.key, line, value, blank_reference=bool(binding.value and not value))
+                yield Entry(binding.key, line, value, bad_reference_line=bad_line)
 
 
 def read_text(path: Path) -> str:
@@ -183,6 +196,11 @@ def _locate_statement(binding: Binding) -> tuple[int, str]:
     text = binding.original.string
     statement = text.lstrip()
     return binding.original.line + text.count("\n") - statement.count("\n"), statement
+
+
+def _can_resolve(reference: Variable, variables: Mapping[str, str]) -> bool:
+    """Return False where python-dotenv would silently drop an unset variable, or misread a nested reference."""
+    return reference.name in variables if reference.default is None else "${" not in reference.default
 
 
 def _problem(binding: Binding, assigned_names: set[str]) -> str | None:
@@ -206,8 +224,6 @@ def _problem(binding: Binding, assigned_names: set[str]) -> str | None:
         return f"the value has characters in an unknown encoding; {_SAVE_AS_UTF8}"
     if categories & {"Cc", "Cf", "Zl", "Zp"}:
         return "the value has invisible characters; retype it, and use single quotes around backslashes"
-    if "${{" in value:  # python-dotenv would expand this to "}"
-        return "the value has a hosting provider's ${{...}} placeholder; replace it with the real value"
     return None
 
 

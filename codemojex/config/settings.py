@@ -40,9 +40,9 @@ from codemojex.config.proxy import (
     standard_variables,
 )
 from codemojex.config.secret_files import FILE_VARIABLES
-from codemojex.config.shell_syntax import has_shell_syntax
 from codemojex.config.sources import current_file, find_sources
 from codemojex.config.sources import settings_file as settings_file
+from codemojex.config.unexpanded import SQLITE_URL, describe_unexpanded
 
 log = logging.getLogger(__name__)
 
@@ -54,7 +54,6 @@ _BOT_ID_PATTERN = re.compile(r"\s*([0-9]{1,18}):")
 _TOKEN_PATTERN = re.compile(r"(?<![0-9])[0-9]+:[A-Za-z0-9_-]")
 _URL_WITH_USER = re.compile(r"https?://[^/?#@\[\]\s]*@[^/?#@\s]+([/?#][^@\s]*)?")
 _WINDOWS_PATH = re.compile(r"[A-Za-z]:[\\/]|\.{0,2}\\")
-_SQLITE_URL = re.compile(r"sqlite[+\w]*:///(?P<path>[^?]+)")
 _QUOTES = "\"'`«„“”\u2018\u2019"
 _LISTEN_ADDRESS_PATTERN = re.compile(r"(?P<host>\[[0-9A-Fa-f:.]+\]|[^\s:\[\]]+):(?P<port>[0-9]{1,5})")
 
@@ -89,7 +88,7 @@ def _refuse_windows_path(path: str) -> None:
 
 
 def _check_database_path(url: str | None) -> str | None:
-    if match := _SQLITE_URL.match(url or ""):
+    if match := SQLITE_URL.match(url or ""):
         _refuse_windows_path(match["path"])
     return url
 
@@ -270,6 +269,8 @@ class Settings(BaseSettings):
             proxy_variables = standard_variables(file)
         except EnvFileError as error:
             raise BadSettings(str(error)) from None
+        if problems := describe_unexpanded(sources, file):
+            raise BadSettings("\n".join(problems))
         values: dict[str, Any] = {
             name.lower(): source.value for name, source in sources.items() if source.value
         }
@@ -589,17 +590,6 @@ def misspelt_names(environment: Mapping[str, str] = os.environ) -> list[UnknownN
         ):
             misspellings.append(UnknownName(name, close_matches[0]))
     return misspellings
-
-
-def unexpanded_names() -> list[str]:
-    """Return the settings whose values have text that a shell would have expanded, such as ``$HOME``."""
-    file = current_file()
-    variables = {*map(str.upper, os.environ), *(file.entries if file else ())}
-    return [
-        name
-        for name, source in find_sources(SETTING_NAMES, file).items()
-        if not source.secret_file and has_shell_syntax(source.value, variables)
-    ]
 
 
 def _closest_setting(name: str) -> str | None:

@@ -7,22 +7,20 @@ from collections.abc import Container
 
 _SHELL_SYNTAX = re.compile(
     r"""
-    \$\( [a-z/] [^()]* \) | ` [a-z/] [^`]* `  # a command's output
-    | \$\{ \w+ : [?+=]                        # a form of ${NAME} that python-dotenv leaves as it is
-    | (?<![\w$]) \$ [A-Z] [A-Z0-9_]+ \b       # a separate word in capitals
-    | ^ \$ [a-z] \w* /                        # the start of a path
+    \$\( \s* [\w/.~] [^()]* \) | ` [a-z/] [^`]* `  # a command's output, or a variable that Kubernetes did not find
+    | \$\{ .+ \}                                   # in the environment, or in a form that python-dotenv does not know
+    | (?<![\w$]) \$ [A-Z] [A-Z0-9_]+ \b            # a separate word in capitals
+    | ^ \$ [A-Za-z] \w* /                          # the start of a path
     """,
     re.VERBOSE,
 )
 _REFERENCE = re.compile(r"\$([A-Za-z]\w*)")
 
 
-def has_shell_syntax(value: str, variables: Container[str]) -> bool:
+def has_shell_syntax(value: str, variables: Container[str] = ()) -> bool:
     """Return whether the author of ``value`` probably expected a shell to expand it.
 
     Args:
-        variables: the names that are set, in upper case. A reference to one of them counts wherever it stands.
+        variables: the names that are set. A reference to one of them counts wherever it stands.
     """
-    return bool(_SHELL_SYNTAX.search(value)) or any(
-        name.upper() in variables for name in _REFERENCE.findall(value)
-    )
+    return bool(_SHELL_SYNTAX.search(value)) or any(name in variables for name in _REFERENCE.findall(value))

@@ -69,7 +69,7 @@ def find_sources(names: Collection[str], file: EnvFile | None) -> dict[str, Sour
     # Hosting platforms export PORT. It is read only from the environment, because a PORT in the settings file usually
     # belongs to another program.
     port = os.environ.get("PORT", "").strip()
-    nonempty_names = {name for name, source in sources.items() if _unquoted(source.value)}
+    nonempty_names = {name for name, source in sources.items() if unquoted(source.value)}
     # PORT is used for the webhook if one is configured. A bot that polls can use it for the Mini App instead.
     name = (
         "MINIAPP_LISTEN"
@@ -93,13 +93,15 @@ def _find_setting(name: str, environment: Mapping[str, str], file: EnvFile | Non
     if variable is None or (name in environment and variable not in environment):
         return _find_variable(name, environment, file)
     reference = _find_variable(variable, environment, file)
-    if not (location := _unquoted(reference.value)):
+    if file and reference.line and (problem := file.describe_bad_reference(variable)):
+        raise EnvFileError(problem)
+    if not (location := unquoted(reference.value)):
         return _find_variable(name, environment, file)
     # NAME_FILE in the environment overrides NAME in the file.
     value = _find_variable(name, environment, file if reference.line else None).value.strip()
     path, secret = read_secret(name, location)
     # Equal values are allowed, because a wrapper script may have exported NAME from NAME_FILE.
-    if _unquoted(value) not in ("", _unquoted(secret)):
+    if unquoted(value) not in ("", unquoted(secret)):
         place = file.path if file and reference.line else "the environment"
         raise EnvFileError(f"{name} and {variable} are both set in {place}; remove one of them.")
     return Source("secret_file", secret, secret_file=path)
@@ -115,5 +117,6 @@ def _find_variable(name: str, environment: Mapping[str, str], file: EnvFile | No
     return Source("default")
 
 
-def _unquoted(value: str) -> str:
+def unquoted(value: str) -> str:
+    """Return a value without the whitespace and quotes that `docker --env-file` leaves around it."""
     return value.strip().strip("\"'")

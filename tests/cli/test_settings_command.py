@@ -56,7 +56,7 @@ def test_env_file_may_be_a_pipe(tmp_path):
         ("DATABASE_URL=psql 'postgresql://me:hush@127.0.0.1:1/x'", "stats", 1),
         ("DATABASE_URL=sqlite:///x?timeout=1&timeout=2", "stats", 1),
         ("REDIS_URL=rdis://:hush@127.0.0.1:1", "player paused", 1),
-        ("DATABASE_URL=${UNSET}", "settings --effective", 0),
+        ("DATABASE_URL=${UNSET}", "settings --effective", 1),
         ("PORT=81", "settings --effective", 0),
     ],
 )

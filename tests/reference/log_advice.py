@@ -57,7 +57,6 @@ ADVICE = {
     "miniapp.subscription_failed": "Restore the queue server, or let its user subscribe to the guess queue's channels.",
     "notice.render_failed": "After a rollback, start the newer version to send it. Otherwise report it as a bug.",
     "notifier.wakeup_refused": _REFUSED,
-    "settings.not_expanded": "Write `${HOME}` for a variable, and paste a command's output instead of the command.",
     "page.history_not_saved": _FILE,
     "page.history_unreadable": (
         "Correct the file's permissions, or delete it. Games are in the database, and unaffected."
@@ -97,7 +96,6 @@ ADVICE = {
     "settings.port_ignored": "Replace `PORT` in the settings file with one of those settings.",
     "settings.unknown_in_environment": "Check the spelling; `meant` has the closest setting.",
     "settings.unknown_in_file": "Check the spelling; `meant` has the closest setting.",
-    "settings.unset_reference": "Set the variable, or write the value itself on the line in `at`.",
     "startup.alert_unsaved": "Correct the cause in `error`, and check that `CODEMOJEX_HOME` is writable.",
     "startup.telegram_unreachable": "Check the network, or `TELEGRAM_API_URL`.",
     "startup.waiting_for_bot": "Start the bot with the same settings, or set `TELEGRAM_TOKEN` for this worker.",

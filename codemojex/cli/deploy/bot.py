@@ -17,7 +17,7 @@ from codemojex.cli.doctor.storage import LOST_DATA
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
-from codemojex.config.settings import Settings, read_settings
+from codemojex.config.settings import BadSettings, Settings, read_settings
 from codemojex.config.sources import current_file
 from codemojex.process.connections import open_database, with_own_folder
 from codemojex.store import heartbeats, schema
@@ -55,7 +55,12 @@ def settings_to_pin(file: EnvFile, settings: Settings) -> dict[str, str]:
         CommandError: the service would run with other settings than this shell's.
     """
     with _service_environment():
-        file_settings = read_settings()
+        try:
+            file_settings = read_settings()
+        except BadSettings as error:
+            raise CommandError(
+                f"A service lacks this shell's variables, so it could not start:\n{error}"
+            ) from None
         file_home, file_proxy = file_settings.home, file_settings.proxy()
     different_names = [
         name.upper()

@@ -23,14 +23,13 @@ from codemojex.cli.doctor.miniapp import check_miniapp, main_app_findings
 from codemojex.cli.doctor.storage import LOST_DATA, check_data, check_right_database
 from codemojex.cli.doctor.support import check_queue_version, check_support
 from codemojex.cli.doctor.system import system_finding
-from codemojex.config.advice import EXPANSION_ADVICE, OTHER_BOT_ADVICE
+from codemojex.config.advice import OTHER_BOT_ADVICE
 from codemojex.config.settings import (
     BadSettings,
     Settings,
     UnknownName,
     misspelt_names,
     settings_file,
-    unexpanded_names,
     unknown_names,
 )
 from codemojex.game.calendar import local_day
@@ -321,19 +320,13 @@ def webhook_finding(settings: Settings, info: WebhookInfo) -> Finding:
 
 
 async def _check_env_file(settings: Settings) -> list[Finding]:
-    """Check that there are settings and that their file is private, and report unknown names and shell syntax."""
+    """Check that there are settings and that their file is private, and report unknown names."""
     return [
         *_missing_file_findings(settings),
         *_file_permission_findings(settings_file()),
         *_unknown_setting_findings(".env", unknown_names()),
         *_unknown_setting_findings("environment", misspelt_names()),
-        *_unexpanded_setting_findings(unexpanded_names()),
     ]
-
-
-def _unexpanded_setting_findings(names: Sequence[str]) -> list[Finding]:
-    detail = f"shell syntax is used as written, not expanded, in {', '.join(names)}"
-    return [Finding("settings", Level.NOTE, detail, EXPANSION_ADVICE)] if names else []
 
 
 def _missing_file_findings(settings: Settings) -> list[Finding]:
