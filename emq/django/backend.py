@@ -28,6 +28,7 @@ from ..sync import Producer, Queue
 from . import records
 from .calls import Call, ResultId, as_sent, check_queue_name
 from .checks import check_backend
+from .commits import find_unsent, send_after_commits
 from .declarations import check_arguments, declare, discover, find, options_of, warn_if_in_script
 from .framework import BaseTaskBackend, InvalidTask, TaskResultDoesNotExist, check_version, signals
 from .isolation import is_testing, private_url
@@ -37,8 +38,6 @@ from .results import TaskResult, build_result
 from .task_class import Task
 
 DEFAULT_RESULT_TTL = timedelta(days=1)
-
-_NO_OPTIONS = SendOptions()
 
 
 class _VersionChecked(BaseTaskBackend):  # type: ignore[misc]
@@ -101,7 +100,10 @@ class EmqBackend(_VersionChecked):
         declare(task)
 
     def enqueue(self, task: Any, args: Sequence[object], kwargs: Mapping[str, object]) -> TaskResult:
-        """Enqueue a call: in the current transaction if the backend has an outbox, and otherwise at once.
+        """Enqueue a call, which is sent once every open transaction has committed, or at once if there is none.
+
+        With an outbox, the call is written in the transaction of the outbox's database. If a call has to wait for a
+        commit, an error in sending it is logged instead of raised.
 
         Raises:
             TypeError, ValueError: the function does not accept the arguments, or they are not JSON serializable.
@@ -117,18 +119,17 @@ class EmqBackend(_VersionChecked):
         if run_after is not None and timezone.is_naive(run_after):
             run_after = timezone.make_aware(run_after, timezone.get_default_timezone())
         payload, attempts = with_trace(call.payload(path)), options_of(task).attempts
-        options = _NO_OPTIONS
-        if run_after is not None or task.priority:
-            options = SendOptions(at_ms=run_after and to_unix_ms(run_after), lane=call.lane)
+        job_id, url = mint("JOB"), self.active_url
+        options = SendOptions(id=job_id, at_ms=run_after and to_unix_ms(run_after), lane=call.lane)
+        job = Outgoing(task.queue_name, job_id, payload, options)
         if self.outbox is None:
-            queue = _queue(self.active_url, task.queue_name)
-            job_id, _ = queue._enqueue(send_one, payload, options, attempts=attempts)
+            queue = _queue(url, task.queue_name)
+            send = functools.partial(queue._enqueue, send_one, payload, options, attempts=attempts)
+            send_after_commits(job, path, send, None)
         else:
             check_migration_order(self.outbox.database)
-            job_id = mint("JOB")
-            self.outbox.insert(
-                Outgoing(task.queue_name, job_id, payload, options), _producer(self.active_url)
-            )
+            insert = functools.partial(self.outbox.insert, job, _producer(url))
+            send_after_commits(job, path, insert, self.outbox.database)
         result = build_result(task, job_id, records.Record(path, call))
         signals.task_enqueued.send(type(self), task_result=result)
         return result
@@ -143,15 +144,13 @@ class EmqBackend(_VersionChecked):
         if id is None or (self.queues and id.queue not in self.queues):
             raise TaskResultDoesNotExist(result_id)
         record = self._load(id)
-        if record is None and self.outbox is not None:
+        if record is None:
             error = TaskResultDoesNotExist(result_id)
-            error.add_note("With the OUTBOX option, a task is also unknown until its transaction commits.")
+            error.add_note(
+                "Until a task's transaction commits, the task is unknown outside that transaction."
+            )
             raise error
-        if (
-            record is None
-            or record.call.backend != self.alias
-            or not constant_time_compare(record.call.secret, id.secret)
-        ):
+        if record.call.backend != self.alias or not constant_time_compare(record.call.secret, id.secret):
             raise TaskResultDoesNotExist(result_id)
         if (declared := find(record.task)) is None:
             raise TaskResultDoesNotExist(
@@ -161,11 +160,16 @@ class EmqBackend(_VersionChecked):
 
     def _cancel(self, id: ResultId) -> None:
         # The job's task needs no check, because `get_result` has already checked the secret in the id.
+        if unsent := find_unsent(id.queue, id.job_id):
+            unsent.cancel()
+            return
         queue = _queue(self.active_url, id.queue)
         run_now(Tracker(queue, id.job_id, "", self.outbox, is_blocking=True).cancel())
 
     def _load(self, id: ResultId) -> records.Record | None:
         """Return a task's record, which comes from the outbox while its job is unsent or lost."""
+        if unsent := find_unsent(id.queue, id.job_id):
+            return records.of_unsent(unsent.job.payload) if unsent.is_waiting() else None
         found = self.outbox and self.outbox.find(id.job_id)
         row = found if found and found.queue == id.queue else None
         queue = _queue(self.active_url, id.queue)

@@ -10,7 +10,7 @@ _NEXT_STEP = "let each task enqueue the next one"
 
 TASK_ATTRIBUTES = {
     "delay": "call task.enqueue(...) with the same arguments",
-    "delay_on_commit": "call task.enqueue(...) in transaction.on_commit, or turn on the backend's OUTBOX option",
+    "delay_on_commit": "call task.enqueue(...), which waits for the commit",
     "apply_async": "call task.using(run_after=..., queue_name=...).enqueue(*args, **kwargs)",
     "apply": "call task.call(...)",
     "retry": "raise emq.Again(timedelta(...)), and set @emq.django.options(attempts=...)",

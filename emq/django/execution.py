@@ -13,7 +13,7 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 from asgiref.sync import ThreadSensitiveContext, sync_to_async
-from django.core.exceptions import ImproperlyConfigured, ObjectDoesNotExist
+from django.core.exceptions import ImproperlyConfigured
 
 from ..app.definition import TaskDefinition
 from ..app.job import HeldJob
@@ -28,18 +28,13 @@ from ..worker.tasks.runner import Runner
 from ..worker.workload import Workload
 from .calls import Call, as_stored
 from .declarations import check_arguments, options_of
-from .framework import InvalidTask, base, signals, task_backends
+from .framework import InvalidTask, base, signals
 from .progress import ProgressReporter
 from .records import Attempt, Error, Record, load
 from .results import TaskResult
 from .signalling import logged_error, send, send_death
 
 RELOAD_DELAY_MS = 1_000
-
-_COMMIT_ADVICE = (
-    "If this task was enqueued in the transaction that creates the row, it may have started before the commit. "
-    "Enqueue it in transaction.on_commit, or turn on the backend's OUTBOX option."
-)
 
 _signalled_failures: set[tuple[str, int]] = set()
 """The id and token of each job whose own exception has sent ``task_finished``, until the worker dead-letters it."""
@@ -185,10 +180,6 @@ class Execution:
             return
         if not isinstance(error, Again | Dead):
             logged_error.set(error)
-        if isinstance(error, ObjectDoesNotExist) and not task_backends.settings[self._task.backend].get(
-            "OPTIONS", {}
-        ).get("OUTBOX"):
-            error.add_note(_COMMIT_ADVICE)
         cause = error.__cause__ if isinstance(error, _InvalidReturnValue) else None
         record.attempts[-1].error = Error.raised(cause or error)
         record.progress = self._progress.latest or record.progress

@@ -24,6 +24,8 @@ class TaskResult(base.TaskResult):  # type: ignore[misc]
     progress: Any = None
     """The last value that the task passed to `report_progress`, or ``None``."""
 
+    _is_cancelled = False
+
     @property
     def return_value(self) -> Any:
         """What the task returned. Like Django's, this raises ``ValueError`` unless the task has succeeded."""
@@ -39,7 +41,7 @@ class TaskResult(base.TaskResult):  # type: ignore[misc]
         self._copy(await self.task.get_backend().aget_result(self.id))
 
     def cancel(self) -> None:
-        """Cancel the task, whether it is in the outbox, waiting or running. Cancelling it again has no effect.
+        """Cancel the task, whether it is unsent, waiting or running. Cancelling it again has no effect.
 
         A cancelled task has no result and sends no ``task_finished``. A running async task is cancelled at its next
         ``await``. A running ``def`` task continues in its thread, and its outcome is discarded.
@@ -49,7 +51,9 @@ class TaskResult(base.TaskResult):  # type: ignore[misc]
             WrongState: the task has failed.
             NotSent, Uncertain: the queue server is unavailable. Repeat the call.
         """
-        self.task.get_backend()._cancel(ResultId.parse(self.id))
+        if not self._is_cancelled:  # the server has no record of a task that was cancelled before it was sent
+            self.task.get_backend()._cancel(ResultId.parse(self.id))
+            object.__setattr__(self, "_is_cancelled", True)
 
     cancel.alters_data = True  # type: ignore[attr-defined]
 

@@ -11,7 +11,7 @@ from .celery_hints import CALL_OPTIONS, TASK_ATTRIBUTES, TASK_OPTIONS
 from .framework import base
 
 # On Django 6, a package may declare its tasks with the backport, which always passes this option before 0.10.
-_OLD_BACKPORT_OPTIONS = {"enqueue_on_commit": "upgrade to django-tasks 0.12 or later, and turn on OUTBOX"}
+_OLD_BACKPORT_OPTIONS = {"enqueue_on_commit": "upgrade to django-tasks 0.12 or later"}
 
 
 def _inherited(name: str) -> Callable[..., Any]:

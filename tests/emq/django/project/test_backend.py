@@ -15,7 +15,7 @@ from demo.framework import IMMEDIATE, InvalidTask, default_task_backend, excepti
 from django.contrib.contenttypes.models import ContentType
 from django.core import checks
 from django.core.management import CommandError, call_command
-from django.db import connection
+from django.db import connection, transaction
 from django.http import QueryDict
 from django.template import Context, Engine
 from django.utils import timezone
@@ -487,6 +487,13 @@ def test_tasks_see_the_tests_transaction_and_leave_it_open(db, run_tasks):
     assert [result.task.get_result(result.id).return_value for result in results] == [1, 1]
     assert connection.in_atomic_block
     assert tasks.count_rows.call() == 1
+
+
+def test_a_test_that_never_commits_sends_at_once_even_in_nested_blocks(db, run_tasks):
+    with transaction.atomic(), transaction.atomic():
+        result = tasks.add.enqueue(1)
+
+    assert finish(result, run_tasks).status == "SUCCESSFUL"
 
 
 def test_run_tasks_also_runs_follow_ups_in_other_queues(run_tasks):

@@ -7,7 +7,6 @@ from uuid import uuid4
 
 import django
 import pytest
-from demo import tasks
 from demo.framework import task
 from demo.tasks import add
 from django.contrib.contenttypes.models import ContentType
@@ -21,7 +20,7 @@ HABITS = {
         AttributeError,
         lambda: add.using(priority=1).apply_async([1]),
     ),
-    "transaction.on_commit": (AttributeError, lambda: add.delay_on_commit(1)),
+    "waits for the commit": (AttributeError, lambda: add.delay_on_commit(1)),
     "result.cancel()": (AttributeError, lambda: add.enqueue(1).revoke()),
     "run_after=timezone.now()": (TypeError, lambda: add.using(countdown=5)),
     "instead of countdown": (TypeError, lambda: add.enqueue(1, countdown=5)),
@@ -46,15 +45,6 @@ def test_a_habit_gets_advice(advice, run_tasks):
 def test_the_decorator_gives_advice():
     with pytest.raises(TypeError, match=r"options\(attempts="):
         task(max_retries=3)(add.func)
-
-
-def test_a_missing_row_suggests_the_commit_but_other_errors_do_not(db, run_tasks):
-    results = [tasks.load_row.enqueue(-1), tasks.fail.enqueue()]
-
-    run_tasks()
-
-    errors = [result.task.get_result(result.id).errors[0] for result in results]
-    assert ["on_commit" in error.traceback for error in errors] == [True, False]
 
 
 def test_a_test_can_patch_enqueue_but_not_change_a_field(run_tasks):

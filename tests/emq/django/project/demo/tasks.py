@@ -110,11 +110,6 @@ def urgent():
 
 
 @task
-def load_row(pk):
-    return ContentType.objects.get(pk=pk).model
-
-
-@task
 def age_leases():
     """Make the lease of the oldest claimed job an hour older."""
     with redis.Redis.from_url(age_leases.get_backend().active_url) as server:

@@ -1,0 +1,217 @@
+"""A task is sent only once every transaction that was open at its enqueue has committed."""
+
+from __future__ import annotations
+
+import contextlib
+import sqlite3
+from collections.abc import Iterator
+
+import pytest
+from asgiref.sync import async_to_sync
+from django.conf import settings
+from django.db import connections, transaction
+from django.db.transaction import atomic
+from sqlalchemy import make_url
+
+import emq
+from emq.errors import MalformedPayload, OutboxError
+from emq.limits import VALUE_BYTES
+from tests.emq.django.in_process import DATABASE, django_project, django_task
+from tests.support.log_events import records
+
+pytestmark = pytest.mark.slow
+
+OTHER = "other"
+
+without_outbox = pytest.mark.parametrize("has_outbox", [False])
+with_outbox = pytest.mark.parametrize("has_outbox", [True])
+either_way = pytest.mark.parametrize("has_outbox", [False, True], ids=["direct", "outbox"])
+in_either_order = pytest.mark.parametrize(("outer", "inner"), [(DATABASE, OTHER), (OTHER, DATABASE)])
+
+
+def greet(text: str = "") -> None:
+    pass
+
+
+@pytest.fixture
+def task(valkey_url, queue, tmp_path, has_outbox):
+    """A task of a project with two databases. The first has the outbox's table."""
+    with django_project(valkey_url, [queue], make_url(f"sqlite:///{tmp_path}/shop.sqlite3")):
+        connections.settings[OTHER] = connections.settings[DATABASE] | {"NAME": tmp_path / "other.sqlite3"}
+        settings.TASKS["default"]["OPTIONS"]["OUTBOX"] = has_outbox and DATABASE
+        yield django_task(greet, queue_name=queue)
+        connections.close_all()
+
+
+@pytest.fixture
+def sent(valkey_url, queue, tmp_path):
+    """Return a function that counts the jobs that a worker can see, in the queue and in the outbox."""
+
+    def count() -> int:
+        with contextlib.closing(sqlite3.connect(tmp_path / "shop.sqlite3")) as database:
+            (rows,) = database.execute("SELECT count(*) FROM emq_outbox").fetchone()
+        return rows + producer.queue(queue).counts().waiting
+
+    with emq.sync.Producer(valkey_url) as producer:
+        yield count
+
+
+@contextlib.contextmanager
+def rolled_back(alias: str) -> Iterator[None]:
+    with atomic(alias):
+        yield
+        transaction.set_rollback(True, alias)
+
+
+def exists(result) -> bool:
+    from emq.django.framework import TaskResultDoesNotExist
+
+    try:
+        result.refresh()
+    except TaskResultDoesNotExist:
+        return False
+    return result.status == "READY"
+
+
+@either_way
+@pytest.mark.parametrize("alias", [DATABASE, OTHER])
+def test_a_task_waits_for_the_outermost_commit(task, sent, alias):
+    with atomic(alias):
+        with atomic(alias):
+            results = [task.using(priority=5).enqueue(), async_to_sync(task.aenqueue)()]
+        assert (sent(), [*map(exists, results)]) == (0, [True, True])
+
+    assert (sent(), [*map(exists, results)]) == (2, [True, True])
+    assert task.get_result(results[0].id).task.priority == 5
+
+
+@either_way
+def test_a_task_outside_a_transaction_is_sent_at_once(task, sent):
+    with atomic(OTHER):
+        pass
+
+    task.enqueue()
+
+    assert sent() == 1
+
+
+@either_way
+@pytest.mark.parametrize("alias", [DATABASE, OTHER])
+def test_a_rollback_discards_only_the_tasks_of_its_block(task, sent, alias):
+    with rolled_back(alias):
+        assert exists(abandoned := task.enqueue())
+    with atomic(alias):
+        kept = task.enqueue()
+        with rolled_back(alias):
+            undone = task.enqueue()
+        assert not exists(undone)
+
+    assert (sent(), exists(abandoned), exists(undone), exists(kept)) == (1, False, False, True)
+
+
+@either_way
+@in_either_order
+def test_a_task_waits_for_both_databases(task, sent, outer, inner):
+    with atomic(outer):
+        with atomic(inner):
+            result = task.enqueue()
+        assert (sent(), exists(result)) == (0, True)
+
+    assert sent() == 1
+
+
+@either_way
+@in_either_order
+def test_a_rollback_in_either_database_discards_the_task(task, sent, outer, inner):
+    with rolled_back(outer), atomic(inner):
+        task.enqueue()
+    with atomic(outer):
+        with rolled_back(inner):
+            result = task.enqueue()
+        assert not exists(result)
+    with atomic(outer), atomic(inner), rolled_back(outer):
+        task.enqueue()
+
+    assert sent() == 0
+
+
+@with_outbox
+def test_the_row_joins_the_outboxs_transaction_if_that_commits_last(task):
+    with atomic(DATABASE):
+        with atomic(OTHER):
+            task.enqueue()
+
+        assert connections[DATABASE].cursor().execute("SELECT count(*) FROM emq_outbox").fetchone() == (1,)
+
+
+@with_outbox
+def test_a_missing_table_raises_in_its_own_transaction_and_does_not_undo_it_later(task, caplog):
+    cursor = connections[DATABASE].cursor()
+    cursor.execute("DROP TABLE emq_outbox")
+    with pytest.raises(OutboxError), atomic(DATABASE):
+        task.enqueue()
+
+    with atomic(DATABASE), atomic(OTHER):
+        cursor.execute("CREATE TABLE orders (id)")
+        task.enqueue()
+
+    assert "orders" in connections[DATABASE].introspection.table_names()
+    assert len(records(caplog, "emq.django.send_failed")) == 1
+
+
+@either_way
+def test_cancel_before_the_commit_prevents_the_send(task, sent):
+    with atomic(OTHER):
+        cancelled, kept = task.enqueue(), task.enqueue()
+        task.get_result(cancelled.id).cancel()
+        cancelled.cancel()
+        assert not exists(cancelled)
+    cancelled.cancel()
+
+    assert (sent(), exists(cancelled), exists(kept)) == (1, False, True)
+
+
+@without_outbox
+def test_only_the_whole_id_finds_an_unsent_task(task):
+    from emq.django.framework import TaskResultDoesNotExist
+
+    with atomic(OTHER), pytest.raises(TaskResultDoesNotExist):
+        task.get_result(task.enqueue().id[:-15] + "x" * 15)
+
+
+@without_outbox
+def test_a_failed_send_is_logged_and_skips_no_other_callback(task, sent, monkeypatch, caplog):
+    async def refuse(*args):
+        raise emq.NotSent("the server is down")
+
+    monkeypatch.setattr(emq.Queue, "_enqueue_one", refuse)
+    with pytest.raises(emq.NotSent):
+        task.enqueue()
+
+    with atomic(OTHER):
+        lost = task.enqueue("hunter2")
+        transaction.on_commit(monkeypatch.undo, OTHER)
+        kept = task.enqueue()
+
+    (error,) = records(caplog, "emq.django.send_failed")
+    assert (error.levelname, error.exc_info[0]) == ("ERROR", emq.NotSent)
+    assert task.module_path in error.getMessage()
+    assert "hunter2" not in caplog.text
+    assert (sent(), exists(lost), exists(kept)) == (1, False, True)
+
+
+@either_way
+def test_an_oversized_call_raises_before_the_commit(task):
+    with atomic(OTHER), pytest.raises(MalformedPayload):
+        task.enqueue("x" * VALUE_BYTES)
+
+
+@without_outbox
+def test_a_task_is_not_held_for_a_manual_commit_which_runs_no_callbacks(task, sent):
+    transaction.set_autocommit(False, OTHER)
+    task.enqueue()
+    with atomic(OTHER):
+        task.enqueue()
+    transaction.commit(OTHER)
+
+    assert sent() == 2
