@@ -16,6 +16,7 @@ from sqlalchemy import (
 )
 
 from codemojex.audit.slices import Scope
+from codemojex.game.deadlines import MAX_WAIT
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import (
@@ -80,7 +81,7 @@ def parameters(now: datetime, paused: Collection[int] = ()) -> dict[str, Any]:
     times = {name: now - span for name, span in _TIME_OFFSETS.items()}
     return {
         **times,
-        "overdue_day": (now - _MAX_DAY_LENGTH).date().isoformat(),
+        "overdue_day": (now - _MAX_DAY_LENGTH - MAX_WAIT).date().isoformat(),
         "paused": paused,
     }
 

@@ -88,7 +88,7 @@ def room_checks() -> Iterator[Check]:
     is_day_over = exists().where(rooms.c.id == games.c.room_id, rooms.c.day < bindparam("overdue_day"))
     yield Check(
         "day_not_closed_in_time",
-        "A daily puzzle is closed after its day ends.",
+        "A daily puzzle is closed within a day after its day ends.",
         games_where(games.c.state == IS_OPEN, is_day_over),
     )
     crack = guesses.alias("crack")

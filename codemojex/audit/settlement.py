@@ -8,6 +8,7 @@ from datetime import timedelta
 from sqlalchemy import and_, exists, or_, select
 
 from codemojex.audit.check import (
+    GRACE_PERIOD,
     Check,
     ago,
     games_where,
@@ -18,6 +19,7 @@ from codemojex.audit.check import (
     is_overdue,
 )
 from codemojex.audit.slices import Scope
+from codemojex.game.deadlines import MAX_WAIT
 from codemojex.play.rooms.games import EndReason
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN, is_crack, is_waiting
 from codemojex.store.schema import (
@@ -32,6 +34,7 @@ NOT_SCORED = "not_scored_in_time"
 # takes under a minute.
 _STARVED_BEFORE = ago(timedelta(minutes=3))
 _RECENT_SINCE = ago(timedelta(minutes=1))
+_UNSETTLED_BEFORE = ago(MAX_WAIT + GRACE_PERIOD)
 
 _other_guess = guesses.alias("served")
 # Ids sort by admission time, so this reads only the newest guesses.
@@ -144,11 +147,11 @@ def settlement_checks() -> Iterator[Check]:
     )
     yield Check(
         "not_settled_in_time",
-        "A game is closed once it is cracked or its time is up.",
+        "A game is closed once it is cracked, and within a day after its time is up.",
         games_where(
             games.c.state == IS_OPEN,
             or_(
-                is_overdue(games.c.closes_at),
+                games.c.closes_at < _UNSETTLED_BEFORE,
                 ~is_daily()
                 & games.c.id.in_(
                     select(crack.c.game_id).where(

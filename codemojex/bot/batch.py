@@ -18,7 +18,7 @@ import structlog
 from sqlalchemy import Connection
 from structlog.contextvars import bound_contextvars
 
-from codemojex.bot.actors import AdminIds, actor_from_update, sent_at
+from codemojex.bot.actors import AdminIds, actor_from_update
 from codemojex.bot.comments import find_commented_post_id
 from codemojex.bot.language import ChatPreferences
 from codemojex.bot.pending_updates import PendingUpdate, blocked_keys, parse_update, read_guess, stage_for
@@ -297,7 +297,8 @@ class Batch:
                 return _Handled(match, effects, pending.refusal)
             post_id = find_commented_post_id(self.tx, raw, self.session.now)
             actor = actor_from_update(raw, match.update, self.admins, post_id)
-            with Context(self.session, actor, sent_at(match.update, self.session.now), effects) as ctx:
+            message = match.update.message
+            with Context(self.session, actor, None if message is None else message.date, effects) as ctx:
                 if preferences.is_reachable_again(raw):
                     players.mark_reachable(self.tx, actor.chat.id)  # not every handler loads the player
                 texts, is_quiet = preferences.texts(raw), preferences.quiet(raw)

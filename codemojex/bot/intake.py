@@ -69,11 +69,13 @@ class Intake:
         admitted: the number of guesses admitted.
         admission: a histogram of the seconds from the arrival of a guess to its commit.
         message_age: a histogram of the seconds from a message's timestamp (in whole seconds) to its commit.
+        is_open: maintenance is off, and the updates that it held have been processed.
     """
 
     def __init__(self, runner: Runner, bot: Bot) -> None:
         self.counts: dict[UpdateOutcome, int] = dict.fromkeys(UpdateOutcome, 0)
         self.admitted = 0
+        self.is_open = False
         self.admission, self.message_age = Histogram(), Histogram()
         self._runner = runner
         self._store = store = runner.store
@@ -157,6 +159,8 @@ class Intake:
         """Reload the bans and the maintenance mode, and process held updates unless maintenance is on."""
         previous_closed_at, self._gate = self._gate.closed_at, await self._runner.load_gate()
         self._is_gate_stale = False
+        if self._gate.closed_at:
+            self.is_open = False
         if self._gate.closed_at and not previous_closed_at:
             log.warning("maintenance mode is on; holding incoming updates", event_key="maintenance.on")
         elif previous_closed_at and not self._gate.closed_at:
@@ -166,6 +170,7 @@ class Intake:
             )
         if self._gate.closed_at is None and self._held_player_ids != frozenset():
             await self._process_held()
+        self.is_open = self._gate.closed_at is None
 
     async def _hold_for_maintenance(self, batch: Sequence[RawUpdate], since: datetime) -> None:
         def hold(session: Session) -> None:

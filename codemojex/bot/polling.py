@@ -14,7 +14,7 @@ import json
 import math
 import random
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from urllib.parse import urlencode
 
 import structlog
@@ -113,6 +113,9 @@ _HEARTBEAT_INTERVAL_S = 2.0
 class Poller:
     """Passes updates from Telegram to the intake in order, and acknowledges each only after its commit.
 
+    Args:
+        on_failure: is called whenever a poll or a commit fails.
+
     Attributes:
         last_good_at: when `getUpdates` last succeeded, in monotonic seconds; None before the first success.
         last_error: why polling has failed since `last_good_at`; empty if it has not failed.
@@ -121,22 +124,35 @@ class Poller:
         webhook_changes: how often a poll has failed because another program had set a webhook.
     """
 
-    def __init__(self, source: UpdateSource, intake: Intake, handover: Handover | None = None) -> None:
+    def __init__(
+        self,
+        source: UpdateSource,
+        intake: Intake,
+        handover: Handover | None = None,
+        on_failure: Callable[[], None] = lambda: None,
+    ) -> None:
         self.last_good_at: float | None = None
         self.standby = False
         self.last_error = ""
-        self.commits = CommitWatch()
+        self.commits = CommitWatch(on_failure=on_failure)
         self.webhook_changes = 0
         self._polling_since: float | None = None  # when the current uninterrupted run of polling began
         self._conflicts, self._last_conflict_at = 0, float("-inf")
         self._source = source
         self._intake = intake
         self._handover = handover
+        self._on_failure = on_failure
         self._offset: int | None = None
         self._stop = asyncio.Event()
         self._poll_cancel_scope: asyncio.Timeout | None = None
         self._retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
         self._stall_retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
+
+    @property
+    def is_listening(self) -> bool:
+        """Whether this process receives and commits updates."""
+        is_polling = self.last_good_at is not None and not (self.standby or self.last_error)
+        return is_polling and not self._stop.is_set() and not self.commits.problem(time.monotonic())
 
     async def run(self) -> None:
         """Poll until `stop`.
@@ -291,6 +307,7 @@ class Poller:
 
     async def _back_off(self, error: TelegramError, *, webhook_is_set: bool = False) -> None:
         """Wait for as long as Telegram asks, or with exponential backoff."""
+        self._on_failure()
         delay_s = retry_delay_s(error, self._retry)
         self.last_error = describe_error(error)
         if should_log(self._retry.failures):

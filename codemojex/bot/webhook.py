@@ -137,6 +137,7 @@ class Webhook:
 
     Args:
         handle: commits a batch; `Intake.handle`.
+        on_failure: is called whenever a commit fails.
 
     Attributes:
         is_set: Telegram has accepted the webhook.
@@ -152,12 +153,13 @@ class Webhook:
         bot: Bot,
         handle: Callable[[Sequence[RawUpdate]], Awaitable[int | None]],
         address: WebhookAddress,
+        on_failure: Callable[[], None] = lambda: None,
     ) -> None:
         self.is_set = False
         self.last_good_at: float | None = None
         self.checked_at: float | None = None
         self.last_error = ""
-        self.commits = CommitWatch()
+        self.commits = CommitWatch(on_failure=on_failure)
         self.webhook_changes = 0
         self._bot = bot
         self._handle = handle
@@ -168,6 +170,12 @@ class Webhook:
         self._registered_at = 0.0
         self._warned_event_keys: set[str] = set()
         self._stop = asyncio.Event()
+
+    @property
+    def is_listening(self) -> bool:
+        """Whether this process receives and commits updates."""
+        is_reached = self.is_set and not self.last_error
+        return is_reached and not self._stop.is_set() and not self.commits.problem(time.monotonic())
 
     async def run(self) -> None:
         """Listen, register the webhook, and serve until `stop` is called.

@@ -8,9 +8,10 @@ together, and using their arrival time would make them look like a flood.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
+from codemojex.game.deadlines import is_in_time, move_time
 from codemojex.game.modes import Mode, feedback
 from codemojex.game.refusals import (
     AlreadySolved,
@@ -89,12 +90,18 @@ class GameFacts:
         open: whether the game accepts guesses.
         day: the date of a daily puzzle, YYYY-MM-DD; None for any other game.
         guess_limit: the number of guesses per player.
+        closes_at: the deadline of a timed game.
     """
 
     open: bool
     day: str | None
     mode: Mode
     guess_limit: int
+    closes_at: datetime | None = None
+
+    def as_of(self, at: datetime) -> GameFacts:
+        """Return the facts for a move at ``at``, to which the game is closed if its time was up by then."""
+        return self if is_in_time(self.closes_at, at) else replace(self, open=False)
 
     @property
     def closed_refusal(self) -> GuessRefused | None:
@@ -145,15 +152,17 @@ class AdmissionFacts:
 
 @dataclass(frozen=True, slots=True)
 class Guess:
-    """The time at which a guess was sent.
+    """The times at which a guess was sent and received.
 
     Attributes:
         at: the message's timestamp, timezone-aware.
         day: the day of the daily that it may count for; see `calendar.day_in_play`.
+        received_at: the current time on the game's clock.
     """
 
     at: datetime
     day: str
+    received_at: datetime
 
 
 @dataclass(frozen=True, slots=True)
@@ -172,11 +181,11 @@ class Decision:
 def judge(facts: AdmissionFacts, guess: Guess) -> Decision:
     """Decide whether to admit a guess.
 
-    The checks run in this order: the game or the daily's day is over; the player has cracked the daily; the player has
-    no guesses left; the rate limit is exceeded; the guess is a repeat. Only a guess that passes the first three checks
-    counts against the rate limit.
+    The checks run in this order: the game has ended, or its time or day was over when the guess was sent; the player
+    has cracked the daily; the player has no guesses left; the rate limit is exceeded; the guess is a repeat. Only a
+    guess that passes the first three checks counts against the rate limit.
     """
-    game = facts.game
+    game = facts.game.as_of(move_time(guess.at, guess.received_at))
     refusal = game.closed_refusal
     if refusal is None and game.day is not None:
         if guess.day != game.day:

@@ -24,6 +24,7 @@ from codemojex.coach.requests import CoachRequests
 from codemojex.concurrency.retry import Retry, should_log
 from codemojex.config.advice import OTHER_BOT_ADVICE
 from codemojex.config.settings import BadSettings, Settings
+from codemojex.game.deadlines import POLLING_CATCH_UP_S, WEBHOOK_CATCH_UP_S
 from codemojex.monitoring.parts import BotParts, OutboundParts
 from codemojex.net.bot_api import describe_error, retry_delay_s
 from codemojex.outbound.app_links import AppLinks
@@ -163,11 +164,7 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner,
     after_commit = AfterCommit(app.bursts.add, app.announce, answers.answer, reread, wake)
     runner = Runner(app.store, rules, after_commit)
     intake = Intake(runner, bot)
-    entry: Poller | Webhook
-    if source is None:
-        entry = Webhook(bot, intake.handle, WebhookAddress.of(settings))
-    else:
-        entry = Poller(source, intake, Handover(app.queue.command, bot.id))
+    entry = _build_entry(app, bot, intake, source)
     profile_monitor = ProfileMonitor(bot, entry if isinstance(entry, Webhook) else None)
     renewer = MembershipRenewer(app.store, bot, app.announce, app.clock)
     app.watched.bot = BotParts(entry, profile_monitor, intake, answers, outage_notifier, renewer)
@@ -182,6 +179,21 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner,
         Part("memberships", renewer.run, renewer.stop),
         Part("answers", answers.run, answers.stop),
     ]
+
+
+def _build_entry(app: App, bot: Bot, intake: Intake, source: UpdateSource | None) -> Poller | Webhook:
+    """Return the poller or the webhook, and make the endings of expired games depend on it."""
+    catch_up = app.catch_up
+    on_failure = (lambda: None) if catch_up is None else catch_up.interrupt
+    entry: Poller | Webhook
+    if source is None:
+        entry = Webhook(bot, intake.handle, WebhookAddress.of(app.settings), on_failure)
+    else:
+        entry = Poller(source, intake, Handover(app.queue.command, bot.id), on_failure)
+    if catch_up is not None:
+        period_s = WEBHOOK_CATCH_UP_S if source is None else POLLING_CATCH_UP_S
+        catch_up.follow(lambda: entry.is_listening and intake.is_open, period_s)
+    return entry
 
 
 def _daily_parts(app: App, bot_id: int) -> list[Part]:
@@ -217,6 +229,7 @@ def _build_rules(app: App) -> Rules:
         acts_per_second=settings.acts_per_second,
         key=settings.token().encode(),
         app_url=_button_url(app),
+        is_caught_up=(lambda: True) if app.catch_up is None else app.catch_up.is_done,
     )
 
 

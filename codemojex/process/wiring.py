@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING
 import emq
 from codemojex.coach.worker import CoachWorker
 from codemojex.config.settings import Settings
+from codemojex.game.deadlines import CatchUp
 from codemojex.monitoring.alerts.alerter import Alerter
 from codemojex.monitoring.heartbeat import HeartbeatWriter
 from codemojex.monitoring.monitor import Monitor
@@ -35,7 +36,7 @@ from codemojex.process.supervisor import Part
 from codemojex.scoring.bursts import Bursts
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
-from codemojex.store.clock import SharedClock
+from codemojex.store.clock import SharedClock, uptime_s
 from codemojex.telemetry.redaction import collect_secrets
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.retention import RetentionTimes
@@ -58,6 +59,8 @@ class Overrides:
         simulated: Telegram is simulated. The bot's id changes at each start, so no bot claims the database.
         monitored: send heartbeats even if ``simulated`` is set, so that a load test can be watched in the console.
         miniapp_host: the origin of a local page that frames the Mini App.
+        catches_up: after a start or an outage, wait for delayed messages before ending expired games. A process whose
+            Telegram is ``simulated`` never waits.
     """
 
     defaults: RequestedOptions = field(default_factory=RequestedOptions)
@@ -68,6 +71,7 @@ class Overrides:
     simulated: bool = False
     monitored: bool = False
     miniapp_host: str | None = None
+    catches_up: bool = True
 
 
 class App:
@@ -75,6 +79,7 @@ class App:
 
     Attributes:
         clock: returns the game's time in aware UTC.
+        catch_up: decides when an expired game may end; None if it may end at once.
         changes: tells other processes which Mini App streams to refresh.
         notifier: None if the process sends no messages.
     """
@@ -97,6 +102,8 @@ class App:
         self._server = connections.server
         self.overrides = overrides
         self.clock = clock
+        catches_up = overrides.catches_up and not overrides.simulated
+        self.catch_up = CatchUp(settings.sweep_seconds, uptime_s) if catches_up else None
         self.notifier: Notifier | None = None
         self.sweeper: Sweeper | None = None
         self.watched = Parts(
@@ -179,7 +186,14 @@ class App:
         )
         auto_start = AutoStartConfig(self.overrides.defaults, self.limits, self.overrides.rng)
         self.sweeper = Sweeper(
-            self.store, self.guess_lanes, self.announce, intervals, reconciler, self.clock, auto_start
+            self.store,
+            self.guess_lanes,
+            self.announce,
+            intervals,
+            reconciler,
+            self.clock,
+            auto_start,
+            self.catch_up,
         )
         self.watched.sweeper = self.sweeper
         parts = [

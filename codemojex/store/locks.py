@@ -30,12 +30,12 @@ from codemojex.store.statements import in_list
 
 def lock_game(tx: Connection, game_id: int, now: datetime) -> GameFacts:
     """Lock a game's row until the transaction ends, and return its state at ``now``."""
-    return lock_games(tx, [game_id], now)[game_id]
+    return lock_games(tx, [game_id])[game_id].as_of(now)
 
 
-def lock_games(tx: Connection, game_ids: Collection[int], now: datetime) -> dict[int, GameFacts]:
-    """Lock the rows of several games in id order, and return the state of each at ``now``."""
-    return _game_facts(tx, _LOCK_GAMES, game_ids, now)
+def lock_games(tx: Connection, game_ids: Collection[int]) -> dict[int, GameFacts]:
+    """Lock the rows of several games in id order, and return the stored state of each, whatever the time."""
+    return _game_facts(tx, _LOCK_GAMES, game_ids)
 
 
 def keep_game_open(tx: Connection, game_id: int, room_id: int, now: datetime, today: str | None) -> GameFacts:
@@ -47,7 +47,7 @@ def keep_game_open(tx: Connection, game_id: int, room_id: int, now: datetime, to
     """
     if tx.execute(_SHARE_DAILY_ROOM, {"room": room_id, "day": today}).first() is None:
         return lock_game(tx, game_id, now)
-    return _game_facts(tx, _SELECT_GAMES, [game_id], now)[game_id]
+    return _game_facts(tx, _SELECT_GAMES, [game_id])[game_id].as_of(now)
 
 
 def lock_room(tx: Connection, room_id: int) -> None:
@@ -55,11 +55,9 @@ def lock_room(tx: Connection, room_id: int) -> None:
     tx.execute(_LOCK_ROOM, {"room": room_id})
 
 
-def _game_facts(
-    tx: Connection, query: AnySelect, game_ids: Collection[int], now: datetime
-) -> dict[int, GameFacts]:
+def _game_facts(tx: Connection, query: AnySelect, game_ids: Collection[int]) -> dict[int, GameFacts]:
     return {
-        id: GameFacts(is_open and (closes_at is None or now < closes_at), day, Mode(mode), guess_limit)
+        id: GameFacts(is_open, day, Mode(mode), guess_limit, closes_at)
         for id, is_open, closes_at, day, mode, guess_limit in tx.execute(query, {"games": game_ids}).all()
     }
 

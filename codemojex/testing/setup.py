@@ -117,7 +117,9 @@ def _overrides(setup: Setup, clock: MovableClock) -> Overrides:
         default_options = default_options.with_defaults(
             RequestedOptions(easiest_level_for(secret, default_options.theme or DEFAULT_THEME))
         )
-    return Overrides(default_options, secret, budgets, rng, clock, miniapp_host=setup.miniapp_host)
+    return Overrides(
+        default_options, secret, budgets, rng, clock, miniapp_host=setup.miniapp_host, catches_up=False
+    )
 
 
 def _build_settings(setup: Setup, servers: Servers, telegram: LocalTelegram) -> Settings:

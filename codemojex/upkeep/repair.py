@@ -8,10 +8,12 @@ from datetime import datetime
 import emq
 from codemojex.audit import NOT_QUEUED, violating_ids
 from codemojex.config.settings import Settings
+from codemojex.game.deadlines import CatchUp
 from codemojex.outbound.wakeups import announce
 from codemojex.play.lifecycle import daily_ending
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.scoring.guess_lanes import GuessLanes
+from codemojex.store.clock import uptime_s
 from codemojex.store.engine import Store
 from codemojex.upkeep import queue_audit
 from codemojex.upkeep.reconciler import Reconciler
@@ -70,7 +72,11 @@ async def repair(
     pending_refs: list[NoticeRef] = []
     reconciler = Reconciler(store, lanes, wakeups, pending_refs.extend)
     intervals = SweepIntervals(after_s=0, tz=settings.daily_tz)
-    sweeper = Sweeper(store, lanes, pending_refs.extend, intervals, reconciler, lambda: now)
+    # This process receives no messages, so it ends an expired game only when that is a day overdue.
+    catch_up = CatchUp(intervals.every_s, uptime_s)
+    sweeper = Sweeper(
+        store, lanes, pending_refs.extend, intervals, reconciler, lambda: now, catch_up=catch_up
+    )
     while apply and remaining_repairs:  # one pass handles a bounded number of rows
         await sweeper.repair()
         await announce(wakeups.lanes, pending_refs)

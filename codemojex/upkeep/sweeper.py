@@ -23,6 +23,7 @@ from sqlalchemy import Connection
 import emq
 from codemojex.concurrency.outages import OutageLog
 from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.game.deadlines import CatchUp
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import contestants, contests, posts, reminders
@@ -93,6 +94,8 @@ class Sweeper:
         announce: tells the notifier that the given notices are ready to send.
         reconciler: performs further repairs, most of them every ten minutes.
         opening: the settings for creating scheduled games.
+        catch_up: decides when an expired game may end. None is for a simulated clock, whose jumps are no outages: games
+            then end at once, and are rated as if they had ended on time.
 
     Attributes:
         last_good_at: the monotonic time at which the last successful sweep ended; None before the first.
@@ -107,6 +110,7 @@ class Sweeper:
         reconciler: Reconciler,
         clock: Callable[[], datetime] = machine_time,
         opening: AutoStartConfig | None = None,
+        catch_up: CatchUp | None = None,
     ) -> None:
         self.counts = SweepCounts()
         self.last_good_at: float | None = None
@@ -117,6 +121,7 @@ class Sweeper:
         self._intervals = intervals
         self._clock = clock
         self._auto_start = opening or AutoStartConfig()
+        self._catch_up = catch_up
         self._retention = Retention(store, intervals.kept)
         self._stop = asyncio.Event()
         self._sweep_lock = asyncio.Lock()
@@ -205,12 +210,15 @@ class Sweeper:
     async def _for_each(self, items: Sequence[T], process: Callable[[T], Awaitable[None]]) -> None:
         """Process each item, unless `stop` is called first.
 
-        A failure does not stop the loop. After the last item, the most serious error is raised.
+        A failure does not stop the loop. After the last item, the most serious error is raised. Each item counts as
+        progress, so that `CatchUp` does not take a long but busy sweep for a stalled one.
         """
         worst_error: Exception | None = None
         for item in items:
             if self._stop.is_set():
                 break
+            if self._catch_up is not None:
+                self._catch_up.observe()
             try:
                 await process(item)
             except Exception as error:
@@ -340,8 +348,13 @@ class Sweeper:
         # Update `enqueued_at`, so that a long backlog is not enqueued again on every sweep.
         await self._store.transact(lambda tx: enqueued.mark_enqueued(tx, enqueued_ids, now))
 
+    def _cutoff(self, now: datetime) -> datetime:
+        """Return the latest deadline whose games may end now."""
+        return now if self._catch_up is None else self._catch_up.cutoff(now)
+
     async def _settle(self, now: datetime) -> None:
-        due_game_ids = await self._store.read(lambda tx: sweep.games_to_settle(tx, now, self._intervals.tz))
+        cutoff, tz = self._cutoff(now), self._intervals.tz
+        due_game_ids = await self._store.read(lambda tx: sweep.games_to_settle(tx, cutoff, tz))
         await self._settle_games(due_game_ids, now)
 
     async def _settle_after_new_guesses(self, now: datetime) -> None:
@@ -365,9 +378,11 @@ class Sweeper:
         self._latest_guess_ids.append(latest_id)
 
     async def _settle_games(self, game_ids: Sequence[int], now: datetime) -> None:
+        tz, excuses_delay = self._intervals.tz, self._catch_up is not None
+
         async def settle(game_id: int) -> None:
             result = await self._store.transact(
-                lambda tx: settlement.settle(tx, game_id, now, mint, tz=self._intervals.tz)
+                lambda tx: settlement.settle(tx, game_id, now, mint, tz=tz, excuses_delay=excuses_delay)
             )
             if result is not None:
                 self.counts.settled += 1
@@ -377,7 +392,7 @@ class Sweeper:
 
     async def _count_contests(self, now: datetime) -> None:
         """Decide the winners of the day that has closed, in a batch of groups."""
-        tz = self._intervals.tz
+        cutoff, tz = self._cutoff(now), self._intervals.tz
 
         async def count(room_id: int) -> None:
             self._announce(
@@ -385,7 +400,7 @@ class Sweeper:
             )
 
         await self._for_each(
-            await self._store.read(lambda tx: contests.find_due(tx, now, tz, _CONTEST_BATCH_SIZE)), count
+            await self._store.read(lambda tx: contests.find_due(tx, cutoff, tz, _CONTEST_BATCH_SIZE)), count
         )
 
     async def _start_scheduled(self, now: datetime) -> None:

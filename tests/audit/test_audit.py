@@ -195,8 +195,9 @@ async def test_game_overdue_for_settlement_is_reported(store, why):
     if why == "crack":
         await table.score(*await table.admit((SECRET, ADA)))
         await _execute(store, update(guesses).values(enqueued_at=T0))
-    assert await _violation_names(store, T0 + timedelta(minutes=9)) == set()
-    names = await _violation_names(store, T0 + timedelta(minutes=12))
+    allowed_wait = timedelta(days=1 if why == "clock" else 0)
+    assert await _violation_names(store, T0 + allowed_wait + timedelta(minutes=9)) == set()
+    names = await _violation_names(store, T0 + allowed_wait + timedelta(minutes=12))
     assert names - {"scored_without_a_notice"} == {"not_settled_in_time"}
 
 

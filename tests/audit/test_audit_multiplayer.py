@@ -148,9 +148,9 @@ async def test_stored_result_for_an_open_game_is_reported(store):
 async def test_daily_left_open_long_after_its_day_is_reported(store):
     _, puzzle = await _play_games(store)
 
-    late = [found.name for found in await _violations(store, T0 + timedelta(days=2))]
+    late = [found.name for found in await _violations(store, T0 + timedelta(days=3))]
     assert late == []
-    [found] = await _violations(store, T0 + timedelta(days=3, hours=3))
+    [found] = await _violations(store, T0 + timedelta(days=4, hours=3))
     assert (found.name, found.samples) == ("day_not_closed_in_time", [str(puzzle.id)])
 
 

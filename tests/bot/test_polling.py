@@ -373,6 +373,7 @@ async def test_one_of_two_pollers_stays_on_standby_until_the_leader_stops(telegr
 
             # The roles have not changed, and nothing was logged.
             assert (leader.standby, follower.standby) == (False, True)
+            assert (leader.is_listening, follower.is_listening) == (True, False)
             assert logs == []
 
             # The leader stops.

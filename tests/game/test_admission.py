@@ -17,11 +17,11 @@ from codemojex.game.admission import (
     judge,
 )
 from codemojex.game.modes import Mode
-from codemojex.game.refusals import AlreadyTried, TooFast
+from codemojex.game.refusals import AlreadyTried, GameOver, TooFast
 
 T0 = datetime(2026, 12, 1, 12, tzinfo=UTC)
 TODAY, YESTERDAY = "2026-12-01", "2026-11-30"
-GUESS = Guess(T0, TODAY)
+GUESS = Guess(T0, TODAY, T0)
 
 GAME = GameFacts(open=True, day=None, mode=Mode.CLASSIC, guess_limit=12)
 CLOSED = replace(GAME, open=False)
@@ -87,7 +87,7 @@ def test_judge_warns_once_per_flood_and_reports_the_rate(bucket, tell):
 
 
 def test_judge_refills_the_bucket_by_message_time():
-    later = Guess(T0 + timedelta(seconds=1), TODAY)
+    later = Guess(T0 + timedelta(seconds=1), TODAY, T0 + timedelta(seconds=1))
     assert judge(replace(FIRST, bucket=WARNED_BUCKET), later).refusal is None
 
 
@@ -100,3 +100,15 @@ def test_judge_restates_only_the_visible_feedback_for_a_repeated_guess(mode, sho
     refusal = judge(replace(FIRST, game=replace(GAME, mode=mode), tried=tried), GUESS).refusal
     assert isinstance(refusal, AlreadyTried)
     assert (refusal.number, (refusal.total, refusal.exact, refusal.misplaced)) == (2, shown)
+
+
+@pytest.mark.parametrize(
+    ("sent_s", "received_s", "counts"),
+    [(-1, 3_600, True), (0, 0, False), (0, 3_600, False), (300, -1, True)],
+    ids=["delayed", "at the deadline", "late and delayed", "Telegram's clock is ahead"],
+)
+def test_a_guess_is_in_time_if_it_was_sent_or_received_before_the_deadline(sent_s, received_s, counts):
+    facts = AdmissionFacts(replace(GAME, closes_at=T0), 0, None, False, TokenBucket(), RateLimit(0, 1))
+    guess = Guess(T0 + timedelta(seconds=sent_s), TODAY, T0 + timedelta(seconds=received_s))
+
+    assert type(judge(facts, guess).refusal) is (type(None) if counts else GameOver)

@@ -26,9 +26,14 @@ def short_startup(request: pytest.FixtureRequest) -> Iterator[None]:
         if "game" in request.fixturenames:
             _skip_first_repairs(patch)
             if "published_profile" not in request.fixturenames:
-                for name in ("_publish_menus", "publish_description", "publish_short_description"):
-                    patch.setattr(profile, name, _do_nothing)
+                skip_profile(patch)
         yield
+
+
+def skip_profile(patch: pytest.MonkeyPatch) -> None:
+    """Make a starting bot publish neither its command menus nor its descriptions."""
+    for name in ("_publish_menus", "publish_description", "publish_short_description"):
+        patch.setattr(profile, name, _do_nothing)
 
 
 def _skip_first_repairs(patch: pytest.MonkeyPatch) -> None:

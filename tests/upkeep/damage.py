@@ -203,7 +203,7 @@ async def _overdue(harness: Harness) -> None:
 
 
 async def _game_timed_out(harness: Harness) -> None:
-    await harness.execute(update(games).values(closes_at=harness.table.at(60)))
+    await harness.execute(update(games).values(closes_at=LATER - timedelta(hours=25)))
 
 
 async def _crack_unsettled(harness: Harness) -> None:

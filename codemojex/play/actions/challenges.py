@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from codemojex.game.refusals import GameRunning, NoSuchChallenge
 from codemojex.play.actions.action import action
 from codemojex.play.actions.friend_rooms import leave_room
-from codemojex.play.actions.games import discard_unplayed, open_game
+from codemojex.play.actions.games import discard_unplayed, game_in_play, open_game
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
@@ -69,7 +69,7 @@ def accept(ctx: Context, code: str) -> ChallengeAccepted | StillPlaying:
         CodeKnown: the player has already played this secret.
     """
     ctx.register()
-    running_game = ctx.running(ctx.room())
+    running_game = game_in_play(ctx, ctx.room())
     if running_game is not None and challenges.challenge_code_of(ctx.tx, running_game.id) == code.upper():
         return _resume(ctx, running_game, is_same_game=True)
     try:
@@ -99,7 +99,7 @@ def rematch(ctx: Context, game_id: int) -> ChallengeAccepted | RematchStarted | 
     if rivalry is None:
         raise NoSuchChallenge(str(game_id))
     player, room = ctx.player(), ctx.room()
-    if (running_game := ctx.running(room)) is not None:
+    if (running_game := game_in_play(ctx, room)) is not None:
         return _resume(
             ctx,
             running_game,

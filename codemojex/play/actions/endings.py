@@ -61,7 +61,10 @@ def give_up(
     if game is None or game_id not in (None, game.id):
         raise NothingToGiveUp
     player = None if is_anonymous_admin else ctx.player_in(game)
-    if room.alone and not confirmed and game.takes_guesses(ctx.now):
+    if not game.takes_guesses(ctx.moved_at):
+        if ctx.may_overtake_guesses(room):
+            raise NothingToGiveUp
+    elif room.alone and not confirmed:
         return GiveUp.NEEDS_CONFIRMATION
     result = votes.give_up(
         ctx.tx,
@@ -71,6 +74,7 @@ def give_up(
         ctx.rules.mint,
         admin=ctx.actor.admin,
         in_app=ctx.actor.in_app,
+        sent_at=ctx.moved_at,
         tz=ctx.rules.tz,
     )
     if isinstance(result, SettledGame):

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 
 from codemojex.game.refusals import NoSuchRoom, RoomNotYours, UnknownArgument
 from codemojex.play.actions.action import action
-from codemojex.play.actions.games import Resumed, Started, open_game
+from codemojex.play.actions.games import Resumed, Started, game_in_play, open_game
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
@@ -83,7 +83,7 @@ def start(ctx: Context, requested_options: RequestedOptions | None = None) -> St
     if room is None:
         return None
     player = ctx.player()
-    if (game := ctx.running(room)) is not None:
+    if (game := game_in_play(ctx, room)) is not None:
         daily.end(ctx.tx, player.id)
         members.mark_active(ctx.tx, room, player.id, ctx.now)
         ctx.send_card(game, player.id)

@@ -9,7 +9,7 @@ from enum import Flag, auto
 from functools import partial
 
 from codemojex.game.keyboards import Level, is_valid_secret
-from codemojex.game.refusals import NoGame, OnlyAdminsStartGames
+from codemojex.game.refusals import GameRunning, NoGame, OnlyAdminsStartGames
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.daily import daily
@@ -105,7 +105,7 @@ def start(
         and _differs_from_request(ctx.running(room), requested_options)
     ):
         discard_unplayed(ctx, room)
-    if IfRunning.RESUME in if_running and (game := ctx.running(room)) is not None:
+    if IfRunning.RESUME in if_running and (game := game_in_play(ctx, room)) is not None:
         left_daily = False
         if ctx.actor.private and player.daily is not None:
             left_daily = bool(daily.still_playing(ctx.tx, [player.id], ctx.today))
@@ -181,6 +181,18 @@ def _send_card_again(ctx: Context, room: Room, game: GameView) -> None:
         ctx.announce(cards.repost(ctx.tx, ctx.rules.mint, ctx.now, card, ctx.actor.reply_thread))
 
 
+def game_in_play(ctx: Context, room: Room) -> GameView | None:
+    """Return a room's open game, after settling one whose time was up when the request was sent.
+
+    Such a game is left open if a guess that was sent in time may still arrive.
+    """
+    game = ctx.running(room)
+    if game is None or game.takes_guesses(ctx.moved_at) or ctx.may_overtake_guesses(room):
+        return game
+    _settle(ctx, game.id)
+    return None
+
+
 def open_game(ctx: Context, room: Room, opener: Player, options: GameOptions) -> Started:
     """Open a game and send its cards. The caller has checked permission.
 
@@ -192,7 +204,14 @@ def open_game(ctx: Context, room: Room, opener: Player, options: GameOptions) ->
     if secret is not None and is_valid_secret(secret, options.level, options.theme):
         options = replace(options, fixed_secret=secret)
     nonce = secrets.token_hex(16)
-    game = games.open_game(ctx.tx, room, opener, options, ctx.now, rules.rng, nonce, rules.limits)
+    insert = partial(games.open_game, ctx.tx, room, opener, options, ctx.now, rules.rng, nonce, rules.limits)
+    try:
+        game = insert()
+    except GameRunning:
+        ctx.session.cache.games.clear()  # another process may have opened the game since the room was read
+        if game_in_play(ctx, room) is not None:
+            raise
+        game = insert()
     if room.awaits is not None:
         members.set_auto_start_size(ctx.tx, room, None)
     if room.kind is RoomKind.LINK:
@@ -261,8 +280,10 @@ def _played_daily_last(ctx: Context, room: Room) -> bool:
 
 
 def _give_up(ctx: Context, room: Room, player: Player) -> None:
-    if ctx.running(room) is not None:
-        result = votes.give_up(ctx.tx, room, player, ctx.now, ctx.rules.mint, tz=ctx.rules.tz)
+    """Give up the room's game, unless its time is up. `open_game` settles a game in that state."""
+    if (game := ctx.running(room)) is not None and game.takes_guesses(ctx.moved_at):
+        rules = ctx.rules
+        result = votes.give_up(ctx.tx, room, player, ctx.now, rules.mint, sent_at=ctx.moved_at, tz=rules.tz)
         if isinstance(result, SettledGame):
             ctx.announce(*result.notices)
 
@@ -279,10 +300,12 @@ def discard_unplayed(ctx: Context, room: Room) -> bool:
     """Close the room's open game if it has no guesses and is not a challenge. Return whether it was closed."""
     game_id = games.unplayed_game_id(ctx.tx, room)
     if game_id is not None:
-        settled_game = settlement.settle(
-            ctx.tx, game_id, ctx.now, ctx.rules.mint, EndReason.REPLACED, tz=ctx.rules.tz
-        )
-        if settled_game is not None:
-            ctx.announce(*settled_game.notices)
-        ctx.session.cache.games.clear()
+        _settle(ctx, game_id, EndReason.REPLACED)
     return game_id is not None
+
+
+def _settle(ctx: Context, game_id: int, cause: EndReason | None = None) -> None:
+    settled_game = settlement.settle(ctx.tx, game_id, ctx.now, ctx.rules.mint, cause, tz=ctx.rules.tz)
+    if settled_game is not None:
+        ctx.announce(*settled_game.notices)
+    ctx.session.cache.games.clear()

@@ -34,7 +34,7 @@ def pin(ctx: Context, position: str, symbol: str, vocabulary: Vocabulary) -> Slo
     )
     if emoji.isalpha():  # an unknown name, rather than several symbols
         raise NotOnKeyboard(emoji)
-    slots = drafts.pin(ctx.tx, game, ctx.player_in(game), place, emoji, ctx.now)
+    slots = drafts.pin(ctx.tx, game, ctx.player_in(game), place, emoji, ctx.moved_at)
     ctx.redraw(game)
     return slots
 

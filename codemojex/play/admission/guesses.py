@@ -62,7 +62,7 @@ class Guesses:
 
         Raises:
             WrongLength, Unknown, Repeated: the symbols are not a valid guess on this keyboard.
-            GameOver: the game is closed, or its time is up.
+            GameOver: the game is closed, or its time was up when the message was sent.
             DayOver: the daily puzzle is closed, or the message is from another day. A player who had begun the
                 puzzle may still guess in the grace period after midnight.
             AlreadySolved: the player has solved the daily puzzle, even if that guess has not been scored yet.
@@ -97,7 +97,7 @@ class Guesses:
         # server runs the statements in order, so the read still sees the guesses of the lock's previous holder.
         games, stored_states = run_both(
             self.tx,
-            partial(lock_games, self.tx, {each.game_id for each in submissions}, self.now),
+            partial(lock_games, self.tx, {each.game_id for each in submissions}),
             partial(guess_queries.stored_states, self.tx, rows),
         )
         state = _BatchState(games, RateLimit(self.limits.per_second, self.limits.burst))
@@ -110,7 +110,8 @@ class Guesses:
                 continue
             facts = state.facts(each, stored)
             begun_day = facts.game.day if facts.guesses or stored.daily == facts.game.day else None
-            decision = judge(facts, Guess(each.source.at, day_in_play(begun_day, each.source.at, self.tz)))
+            day = day_in_play(begun_day, each.source.at, self.tz)
+            decision = judge(facts, Guess(each.source.at, day, self.now))
             if decision.bucket != facts.bucket:
                 state.buckets[each.player_id] = decision.bucket
             if decision.refusal is not None:
@@ -158,7 +159,7 @@ class Source:
     Attributes:
         message_id: negative for a guess composed with buttons (see `draft_edits`) or made in the app (see `app_keys`).
         at: the message's date, in aware UTC. The rate limiter uses this time instead of the time of processing. This
-            time also determines which day's puzzle a daily guess belongs to.
+            time also determines whether the guess is in time, and which day's puzzle it belongs to.
         thread_id: the forum topic, or 0.
         update_id: the update that carried the message, if any.
         in_app: the guess was made in the Mini App, so its result is not sent to any chat.

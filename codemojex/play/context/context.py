@@ -8,6 +8,7 @@ from datetime import datetime
 from typing import Self
 
 from codemojex.game.calendar import local_day
+from codemojex.game.deadlines import move_time
 from codemojex.game.pins import Slots, no_pins
 from codemojex.game.refusals import (
     DayOver,
@@ -43,7 +44,8 @@ class Context:
     messages that must follow that reply.
 
     Args:
-        at: when the request was sent, which decides its day and its rate limit. Defaults to now.
+        at: when the request was sent, which decides its day, its rate limit and whether it is in time. It is None for a
+            tap, which Telegram does not date, and then defaults to now.
         effects: where to collect the effects. Defaults to the session's.
     """
 
@@ -54,6 +56,7 @@ class Context:
         self.tx, self.now, self.rules = session.tx, session.now, session.rules
         self.actor = actor
         self.at = at or session.now
+        self._is_chat_message = at is not None and not actor.in_app
         self.effects = effects or session.effects
         self._cache = session.cache
         self._after_reply: list[Callable[[], None]] = []
@@ -71,6 +74,19 @@ class Context:
     def today(self) -> str:
         """The day of the request in DAILY_TZ, as YYYY-MM-DD."""
         return local_day(self.at, self.rules.tz)
+
+    @property
+    def moved_at(self) -> datetime:
+        """The time by which the request is compared with a game's deadline."""
+        return move_time(self.at, self.now)
+
+    def may_overtake_guesses(self, room: Room) -> bool:
+        """Return whether a guess that was sent to a room before this request may still be delayed by an outage.
+
+        Only the messages of one chat arrive in order. Taps, the Mini App and the chats of a friends' room do not.
+        """
+        is_in_order = self._is_chat_message and room.chat_id is not None
+        return not (is_in_order or self.rules.is_caught_up())
 
     def check_access(self, *, open_to_banned: bool = False) -> None:
         """Refuse an actor who may not use the game now, or not from this chat.

@@ -55,7 +55,7 @@ class Session:
         """
         registered = players.upsert_all(self.tx, people, self.now, reachable_ids)
         new_ids = [id for id, player in registered.items() if player.created_at == self.now]
-        pseudonyms.restore_progress(self.tx, {self.rules.mark(id): id for id in new_ids}, self.now)
+        pseudonyms.restore_progress(self.tx, {self.rules.mark(id): id for id in new_ids})
         return registered
 
     def check_access(

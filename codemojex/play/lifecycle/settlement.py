@@ -16,6 +16,7 @@ from datetime import datetime
 from sqlalchemy import Connection, select
 
 from codemojex.game.calendar import daily_closes_at, local_day
+from codemojex.game.deadlines import is_in_time, is_late_ending
 from codemojex.game.duels import DuelResult
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
@@ -72,6 +73,7 @@ def settle(
     *,
     tz: str,
     app_user: int | None = None,
+    excuses_delay: bool = True,
 ) -> SettledGame | None:
     """End a game for the reason ``cause``, or without one if the game is due to end.
 
@@ -81,11 +83,14 @@ def settle(
     Args:
         tz: DAILY_TZ, which determines the end of a day and the season.
         app_user: the id of the player who ends the game from the Mini App. They are sent no chat message about it.
+        excuses_delay: leave the game unrated if it times out long after its deadline.
 
     Returns:
         None if the game has no reason to end, cannot be closed yet or has already ended.
     """
-    result = settle_all(tx, [game_id], now, mint, cause, tz=tz, app_user=app_user)
+    result = settle_all(
+        tx, [game_id], now, mint, cause, tz=tz, app_user=app_user, excuses_delay=excuses_delay
+    )
     if game_id not in result.causes:
         return None
     return SettledGame(game_id, result.causes[game_id], result.winners.get(game_id), list(result.notices))
@@ -100,13 +105,14 @@ def settle_all(
     *,
     tz: str,
     app_user: int | None = None,
+    excuses_delay: bool = True,
 ) -> SettledGames:
     """Settle the given games that are due to end; see `settle`."""
     games = closing.lock(tx, game_ids)
     causes = {game.id: cause for game in games} if cause else _end_reasons(tx, games, now, tz)
     due_games = [game for game in games if game.id in causes]
     settled = _settle_games(
-        tx, [game for game in due_games if game.day is None], causes, now, mint, tz, app_user
+        tx, [game for game in due_games if game.day is None], causes, now, mint, tz, app_user, excuses_delay
     )
     for game in due_games:
         if game.day is not None:
@@ -127,6 +133,7 @@ def _settle_games(
     mint: Mint,
     tz: str,
     app_user: int | None,
+    excuses_delay: bool,
 ) -> SettledGames:
     """Settle locked games, none of which is a daily."""
     if not games:
@@ -137,7 +144,7 @@ def _settle_games(
     drafts = [
         draft for game in games for draft in _final_notices(tx, batch, game, continued_game_ids, topics)
     ]
-    recorded_results = _record_results(tx, batch, now, tz)
+    recorded_results = _record_results(tx, batch, now, tz, excuses_delay)
     duel_notices = [
         draft for game in games for draft in duels.ending_notices(tx, game, batch.standings[game.id])
     ]
@@ -220,7 +227,9 @@ def _final_notices(
     ]
 
 
-def _record_results(tx: Connection, batch: _ClosedBatch, now: datetime, tz: str) -> seasons.RecordedResults:
+def _record_results(
+    tx: Connection, batch: _ClosedBatch, now: datetime, tz: str, excuses_delay: bool
+) -> seasons.RecordedResults:
     """Store each player's result, and update their ratings, seasons and points."""
     ended_games = []
     for game in batch.games:
@@ -234,6 +243,7 @@ def _record_results(tx: Connection, batch: _ClosedBatch, now: datetime, tz: str)
                 max(now, last_guess_at),
                 batch.standings[game.id],
                 cause,
+                is_excused=excuses_delay and cause is EndReason.CLOCK and is_late_ending(ended_at, now),
             )
         )
     return seasons.record(tx, ended_games, tz)
@@ -346,10 +356,10 @@ def _end_reasons(tx: Connection, games: Sequence[AnyRow], now: datetime, tz: str
                 reasons[game.id] = EndReason.DAY_OVER
         elif game.id in cracks:
             reasons[game.id] = EndReason.CRACKED
-        elif game.closes_at is not None and game.closes_at <= now:
-            reasons[game.id] = EndReason.CLOCK
         elif admitted_counts.get(game.id, 0) >= game.guess_limit:
             reasons[game.id] = EndReason.OUT_OF_GUESSES
+        elif not is_in_time(game.closes_at, now):
+            reasons[game.id] = EndReason.CLOCK
     return reasons
 
 

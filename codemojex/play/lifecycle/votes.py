@@ -57,16 +57,18 @@ def give_up(
     *,
     admin: bool = False,
     in_app: bool = False,
+    sent_at: datetime | None = None,
     tz: str,
 ) -> SettledGame | Vote:
     """End a room's open game, or cast a vote to end it. A correct guess admitted earlier still wins.
 
-    If the time limit has already passed, the game ends as timed out without a vote, regardless of who asks.
+    If the request came after the time limit, the game ends as timed out without a vote, regardless of who asks.
 
     Args:
         player: None for an anonymous admin.
         admin: the player is an admin of this group.
         in_app: the player is in the Mini App, so the ending is not sent to them.
+        sent_at: when the player asked. Defaults to ``now``.
         tz: DAILY_TZ.
 
     Raises:
@@ -81,9 +83,10 @@ def give_up(
     game = games.find_open_game(tx, room)
     if game is None:
         raise NothingToGiveUp
-    within_time_limit = game.takes_guesses(now)
+    sent_at = sent_at or now
+    within_time_limit = game.takes_guesses(sent_at)
     if within_time_limit and not room.alone:
-        vote = _cast_vote(tx, game, room, player, now, admin=admin and room.chat_id is not None)
+        vote = _cast_vote(tx, game, room, player, sent_at, admin=admin and room.chat_id is not None)
         if vote.votes < vote.needed:
             return vote
     app_user = player.id if in_app and player is not None else None
@@ -165,10 +168,10 @@ _SELECT_VOTE_MESSAGES = (
 
 
 def _cast_vote(
-    tx: Connection, game: GameView, room: Room, player: Player | None, now: datetime, *, admin: bool
+    tx: Connection, game: GameView, room: Room, player: Player | None, sent_at: datetime, *, admin: bool
 ) -> Vote:
     """Record a vote while holding the game's lock, so that concurrent votes are counted one after the other."""
-    locked_game = lock_game(tx, game.id, now)
+    locked_game = lock_game(tx, game.id, sent_at)
     if not locked_game.open:
         raise NothingToGiveUp
     member_ids = members.member_chat_ids(tx, room.id) if room.kind is RoomKind.LINK else None
@@ -185,7 +188,7 @@ def _cast_vote(
         eligible_ids.add(player.id)
     if player.id not in eligible_ids:
         raise NotYoursToGiveUp
-    values = {"game_id": game.id, "player_id": player.id, "voted_at": now}
+    values = {"game_id": game.id, "player_id": player.id, "voted_at": sent_at}
     inserted_row = tx.execute(_insert_vote(tx.dialect.name), values).one_or_none()
     changes.note(tx, changes.game(game.id))
     vote = tally(voters(tx, game.id), eligible_ids)

@@ -11,7 +11,6 @@ import hashlib
 import hmac
 import secrets
 from collections.abc import Mapping, Sequence
-from datetime import datetime
 
 from sqlalchemy import Connection, delete, insert, select, union, update
 
@@ -60,7 +59,7 @@ def link_open_games(tx: Connection, player_id: int, pseudonym_id: int, mark: str
         tx.execute(insert(pseudonyms), links)
 
 
-def restore_progress(tx: Connection, new_players: Mapping[str, int], now: datetime) -> None:
+def restore_progress(tx: Connection, new_players: Mapping[str, int]) -> None:
     """Give returning players their guesses, hints, votes and drafts in games that are still open.
 
     Args:
@@ -72,11 +71,11 @@ def restore_progress(tx: Connection, new_players: Mapping[str, int], now: dateti
     ):
         game_ids.setdefault(mark, []).append(game_id)
     for mark in sorted(game_ids):
-        _restore(tx, new_players[mark], mark, game_ids[mark], now)
+        _restore(tx, new_players[mark], mark, game_ids[mark])
 
 
-def _restore(tx: Connection, player_id: int, mark: str, game_ids: Sequence[int], now: datetime) -> None:
-    lock_games(tx, game_ids, now)
+def _restore(tx: Connection, player_id: int, mark: str, game_ids: Sequence[int]) -> None:
+    lock_games(tx, game_ids)
     changes.note(tx, changes.player(player_id), *map(changes.game, game_ids))
     statement = delete(pseudonyms).where(pseudonyms.c.mark == mark)
     for game_id, pseudonym_id in (

@@ -41,6 +41,7 @@ class EndedGame:
         winner_id: the first player to crack it.
         over_at: when it actually ended; it may have been closed hours later.
         standings: the final standings or, in a daily, one batch of them.
+        is_excused: an outage may have kept its players from finishing it, so it is unrated.
     """
 
     game: AnyRow
@@ -49,6 +50,12 @@ class EndedGame:
     closed_at: datetime
     standings: Standings
     reason: EndReason
+    is_excused: bool = False
+
+    @property
+    def is_rated(self) -> bool:
+        """Whether the game can change a rating."""
+        return not (self.is_excused or is_unrated(self.game))
 
 
 @dataclass(slots=True)
@@ -88,7 +95,7 @@ def record(tx: Connection, ended_games: Sequence[EndedGame], tz: str) -> Recorde
     Args:
         tz: DAILY_TZ, an IANA time zone name.
     """
-    rated_games = [ending for ending in ended_games if not is_unrated(ending.game)]
+    rated_games = [ending for ending in ended_games if ending.is_rated]
     ratings = _load_ratings(tx, rated_games)
     finish_rows: list[dict[str, Any]] = []
     sums: dict[tuple[int, str, int], dict[str, Any]] = {}
@@ -99,7 +106,7 @@ def record(tx: Connection, ended_games: Sequence[EndedGame], tz: str) -> Recorde
             player_rating = ratings.get(standing.player_id)
             delta = (
                 None
-                if player_rating is None or is_unrated(ending.game)
+                if player_rating is None or not ending.is_rated
                 else _apply_rating(player_rating, ending, standing)
             )
             finish_rows.append(_finish_row(ending, standing, delta))

@@ -12,6 +12,7 @@ from typing import Any
 from sqlalchemy import Connection, bindparam, case, exists, select, update
 
 from codemojex.game.calendar import MAX_MINUTES, MIN_MINUTES
+from codemojex.game.deadlines import is_in_time
 from codemojex.game.keyboards import DEFAULT_THEME, Keyboard, Level, keyboard, restore_keyboard
 from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.game.parsing import check_guess
@@ -134,9 +135,9 @@ class GameView:
         """True until the game is settled."""
         return self.state is GameState.OPEN
 
-    def takes_guesses(self, now: datetime) -> bool:
-        """Return whether the game is open and within its time limit."""
-        return self.open and (self.closes_at is None or now < self.closes_at)
+    def takes_guesses(self, at: datetime) -> bool:
+        """Return whether the game is open, and a move at ``at`` is within its time limit."""
+        return self.open and is_in_time(self.closes_at, at)
 
     def is_playing(self, guesses_used: int, *, finished: bool) -> bool:
         """Return whether a player is still in the game, regardless of the clock.

@@ -110,16 +110,17 @@ def scored_by_id(tx: Connection, ids: Sequence[str]) -> dict[str, bool]:
     return is_scored_by_id
 
 
-def games_to_settle(tx: Connection, now: datetime, tz: str) -> list[int]:
+def games_to_settle(tx: Connection, cutoff: datetime, tz: str) -> list[int]:
     """Return the ids of the open games that are due to end. Pass each to `settlement.settle`.
 
-    Such a game has timed out, is past its day, or has a pending guess that ends it. No query starts from the open
-    games, most of which are abandoned.
+    Such a game had timed out or was past its day at ``cutoff``, or has a pending guess that ends it. No query starts
+    from the open games, most of which are abandoned.
 
     Args:
         tz: DAILY_TZ, the time zone in which a daily puzzle ends.
     """
-    return sorted(set(tx.scalars(_SELECT_DUE_GAMES, {"now": now, "oldest_day": daily.oldest_day(now, tz)})))
+    params = {"cutoff": cutoff, "oldest_day": daily.oldest_day(cutoff, tz)}
+    return sorted(set(tx.scalars(_SELECT_DUE_GAMES, params)))
 
 
 def games_ended_by(tx: Connection, guess_ids: Range) -> list[int]:
@@ -156,7 +157,7 @@ _past_dailies = (
 )
 # For a plain UNION, SQLite 3.54 wants each part sorted, and reads all guesses in the order of their games.
 _SELECT_DUE_GAMES = union_all(
-    select(games.c.id).where(times_out_between(last=bindparam("now"))),
+    select(games.c.id).where(times_out_between(last=bindparam("cutoff"))),
     select(_past_dailies.c.id).where(_past_dailies.c.id.is_not(None)),
     select(guesses.c.game_id).where(is_waiting(), _ENDS_ITS_GAME),
 )

@@ -72,7 +72,7 @@ class Table:
                     tx, job.id, compute_reply(coaching.find_question(tx, job.id), job.id), mint, now
                 )
             if due := sweep.games_to_settle(tx, now, tz="UTC"):
-                settlement.settle_all(tx, due, now, mint, tz="UTC")
+                settlement.settle_all(tx, due, now, mint, tz="UTC", excuses_delay=False)  # this is no outage
 
         await self.runner.store.transact(work)
 

@@ -346,7 +346,7 @@ async def test_naive_datetime_is_rejected_before_it_is_stored(table):
     naive = (T0 + timedelta(seconds=1)).replace(tzinfo=None)
 
     def submit(tx):
-        source = Source(ADA.id, 1, T0)
+        source = Source(ADA.id, 1, naive)
         Guesses(tx, naive, mint, Limits()).submit(table.game, table.ada, list(NEAR), source)
 
     with pytest.raises(Exception, match="must have a time zone"):

@@ -1,0 +1,124 @@
+"""A bot and a worker that a test stops and starts. Unlike the ``game`` fixture, they wait after an outage."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from dataclasses import dataclass
+from datetime import timedelta
+
+from codemojex.audit import audit
+from codemojex.config.settings import Settings
+from codemojex.local.telegram import LocalTelegram, Person
+from codemojex.monitoring.queries import backlog
+from codemojex.outbound.limits.rate_limits import Budgets
+from codemojex.play.admission import updates
+from codemojex.process.run import Roles, open_parts
+from codemojex.process.supervisor import Supervisor
+from codemojex.process.wiring import App, Overrides
+from codemojex.store import schema
+from codemojex.store.deployment import set_maintenance
+from codemojex.store.schema import AnyRow
+from codemojex.testing.clock import MovableClock
+from tests.support.statements import rows
+from tests.support.waiting import until
+
+BOT, WORKER = Roles(bot=True, notifier=True), Roles(worker=True)
+
+
+@dataclass
+class Process:
+    """The parts of one process, running in the test's event loop."""
+
+    app: App
+    supervisor: Supervisor
+    task: asyncio.Task[None]
+    connections: contextlib.AsyncExitStack
+
+    async def stop(self) -> None:
+        self.supervisor.stop()
+        await self.task
+        await self.connections.aclose()
+
+
+class Site:
+    """A deployment whose time passes only when the test says so.
+
+    Attributes:
+        uptime_s: what the processes' monotonic clock shows.
+    """
+
+    worker: Process
+
+    def __init__(self, telegram: LocalTelegram, settings: Settings, clock: MovableClock) -> None:
+        self.telegram, self.settings, self.clock = telegram, settings, clock
+        self.uptime_s = 0.0
+        self.catch_up_s = 60 if settings.webhook_url is None else 150
+        self.bot: Process | None = None
+
+    async def start(self, roles: Roles) -> Process:
+        """Start a process. It sweeps before it has received any update, as a real one may."""
+        stack = contextlib.AsyncExitStack()
+        overrides = Overrides(budgets=Budgets.loopback(), clock=self.clock)
+        app, parts = await open_parts(stack, self.settings, roles, overrides)
+        await app.sweeper.once()
+        supervisor = Supervisor([part for part in parts if part.name != "sweep"])
+        return Process(app, supervisor, asyncio.create_task(supervisor.run()), stack)
+
+    async def start_bot(self) -> None:
+        self.bot = await self.start(BOT)
+        await self.until_listening()
+
+    async def until_listening(self) -> None:
+        parts = self.bot.app.watched.bot
+        await until(lambda: parts.entry.is_listening and parts.intake.is_open, "the bot listens")
+        await self.rest()
+        await self.pass_time(0)
+
+    async def stop_bot(self) -> None:
+        bot, self.bot = self.bot, None
+        if bot is not None:
+            await bot.stop()
+
+    async def set_maintenance(self, is_on: bool) -> None:
+        await self.worker.app.store.transact(lambda tx: set_maintenance(tx, self.clock() if is_on else None))
+        intake = self.bot.app.watched.bot.intake
+        async with intake._lock:
+            await intake._refresh_gate()
+
+    async def pass_time(self, seconds: float) -> None:
+        """Move the clocks, and let every running process sweep."""
+        self.clock.forward(timedelta(seconds=seconds))
+        self.uptime_s += seconds
+        for process in filter(None, [self.worker, self.bot]):
+            await process.app.sweeper.once()
+
+    async def pass_deadline(self, game: AnyRow, by_s: float) -> None:
+        await self.pass_time((game.closes_at - self.clock()).total_seconds() + by_s)
+
+    async def rest(self) -> None:
+        async def is_idle() -> bool:
+            return not self.telegram.pending() and not await self.worker.app.store.read(
+                lambda tx: backlog.has_pending_work(tx) or updates.held_updates(tx)
+            )
+
+        await until(is_idle, "every update is answered")
+
+    async def begin(self, person: Person, command: str, where=None) -> AnyRow:
+        """Send a command that opens a game, and return the newest game."""
+        await person.say(where, command)
+        await self.rest()
+        return max(await rows(self.worker.app.store, schema.games), key=lambda game: game.id)
+
+    async def state_of(self, game: AnyRow) -> tuple[str | None, int | None]:
+        """Return why a game has ended, and its winner."""
+        [row] = await rows(self.worker.app.store, schema.games, id=game.id)
+        return row.closed_reason, row.winner_id
+
+    async def rating_change(self, game: AnyRow, person: Person) -> int | None:
+        [row] = await rows(self.worker.app.store, schema.finishes, game_id=game.id, player_id=person.id)
+        return row.moved
+
+    async def violations(self) -> list[str]:
+        report = await self.worker.app.store.read(lambda tx: audit(tx, self.clock()))
+        return [each.name for each in report.violations]
