@@ -12,6 +12,8 @@ _READ_ONLY_COMMANDS = {
     "queues", "stats", "watch", "peek", "browse", "job", "dead", "lanes", "repeats", "workers", "tasks",
     "server", "native",
 }  # fmt: skip
+# These options turn `repeats` into a command that modifies its queue.
+_MODIFYING_OPTIONS = {"--run", "--cancel"}
 
 
 async def require_own_queues(settings: Settings, names: Collection[str] | None = None) -> None:
@@ -32,7 +34,6 @@ def queues_modified_by_command(words: Sequence[str]) -> list[str]:
     """Return the names of the queues that an `emq` command line might modify on the configured server."""
     subcommand, *arguments = words
     options = {word.partition("=")[0] for word in arguments}
-    # `repeats --cancel` is not checked, because docs/operating/deploy.md allows it for any queue.
-    if (subcommand in _READ_ONLY_COMMANDS and "--run" not in options) or "--url" in options:
+    if (subcommand in _READ_ONLY_COMMANDS and options.isdisjoint(_MODIFYING_OPTIONS)) or "--url" in options:
         return []
     return [word for word in arguments if is_queue_name(word) and not word.startswith("--")]

@@ -57,12 +57,15 @@ async def test_commands_that_change_jobs_refuse_another_bots_queue(run, taken, q
 
 
 @on_sqlite
-async def test_cancelling_a_repeat_reaches_any_queue(run, taken, queue):
+async def test_only_the_owner_of_a_queue_can_cancel_its_repeat(run, taken, queue):
     repeats = taken.queue(queue).repeats
     await repeats.every("digest", every_ms=60_000, payload=b"")
 
-    await run("queue", "repeats", queue, "--cancel", "digest")
+    for option in (["--cancel", "digest"], ["--cancel=digest"]):
+        assert f"belongs to bot {OTHER_BOT}" in (await run("queue", "repeats", queue, *option, code=1)).stderr
+    assert "digest" in (await run("queue", "repeats", queue)).stdout
 
+    await run("queue", "repeats", queue, "--cancel", "digest", TELEGRAM_TOKEN=f"{OTHER_BOT}:token")
     assert await repeats.browse() == []
 
 
