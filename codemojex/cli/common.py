@@ -48,12 +48,6 @@ def load_settings(**overrides: object) -> Settings:
             name=misspelt_name.name,
             meant=misspelt_name.suggestion,
         )
-    if folder := settings.overlooked_home:
-        log.warning(
-            "found a database outside XDG_DATA_HOME; set CODEMOJEX_HOME to use it",
-            event_key="settings.database_overlooked",
-            folder=str(folder),
-        )
     _warn_about_ignored_values(settings)
     return settings
 

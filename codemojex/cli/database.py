@@ -43,10 +43,10 @@ def db_upgrade(
     """
     settings = load_admin_settings()
     from codemojex.process import right_database
+    from codemojex.process.new_database import prepare_default_database
     from codemojex.store import revision
 
-    if settings.database_url is None:
-        settings.make_home()
+    prepare_default_database(settings)
     old_folders = runtime.run(lambda: right_database.allow_new_game(settings)) if new_game else []
     if revision.is_new(settings.store_url):
         runtime.run(lambda: right_database.require_database(settings))
@@ -78,7 +78,8 @@ def db_downgrade(
     `deploy --rollback`, which returns to the previous build and downgrades the database if necessary.
     """
     from codemojex.cli import downgrade
-    from codemojex.cli.safety_backups import back_up_before, describe_undo
+    from codemojex.cli.safety_backups import back_up_before
+    from codemojex.cli.undo import describe_undo
     from codemojex.store import backups, revision
 
     if to not in revision.RELEASE_REVISIONS:
@@ -94,7 +95,7 @@ def db_downgrade(
         backups.require_unused(settings.store_url)  # a bot may have started in the meantime
     lines = [revision.downgrade(settings.store_url, to=target_revision)]
     if backup_file is not None:
-        lines.append(describe_undo(backup_file, settings, settings.store_url))
+        lines.append(describe_undo(backup_file, settings.store_url))
     _print_result(settings, as_json, lines, {"revision": target_revision, "backup": backup_file})
 
 
@@ -276,10 +277,10 @@ def restore(
     """
     settings = load_admin_settings()
     from codemojex.cli.safety_backups import OtherGame
+    from codemojex.process.new_database import prepare_default_database
     from codemojex.store import backups, revision
 
-    if settings.database_url is None:
-        settings.make_home()
+    prepare_default_database(settings)
     other_game = OtherGame("restore", settings, settings.store_url)
     result = backups.restore(
         settings.store_url,

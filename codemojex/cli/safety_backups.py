@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import os
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
 
 from codemojex.cli import echo
-from codemojex.cli.common import command_line
-from codemojex.config.settings import Settings, settings_file
+from codemojex.cli.undo import describe_undo
+from codemojex.config.settings import Settings
 from codemojex.store import backups
 from codemojex.store.backups.access import sqlite_path
 from codemojex.store.urls import database_url
@@ -35,18 +34,6 @@ def back_up_before(action: str, settings: Settings, url: str, label: str) -> Pat
     return file
 
 
-def describe_undo(file: Path, settings: Settings, url: str) -> str:
-    """Return the sentence with the command that restores ``file`` into the database at ``url``.
-
-    The command needs DATABASE_URL unless the settings already name that database. A variable that overrides the
-    settings file may have been set for one command only, so the pasted command would replace the file's database.
-    """
-    is_overridden = settings_file() is not None and "DATABASE_URL" in os.environ
-    # The URL itself may contain a password.
-    variable = "DATABASE_URL=TARGET_URL " if is_overridden or url != settings.store_url else ""
-    return f"To undo this, run `{variable}{command_line('restore', '--replace', file)}`."
-
-
 @dataclass(slots=True)
 class OtherGame:
     """Saves another bot's game before the command ``action`` overwrites the database at ``url``.
@@ -69,5 +56,5 @@ class OtherGame:
         self.lines.append(
             f"The previous data belonged to bot {owner}, but the new data belongs to "
             f"{'no bot' if new_owner is None else f'bot {new_owner}'}. "
-            f"{describe_undo(self.file, self.settings, self.url)}"
+            f"{describe_undo(self.file, self.url)}"
         )

@@ -73,6 +73,7 @@ def init(
     from codemojex.cli.doctor.checks import run_checks
     from codemojex.cli.doctor.findings import Level, print_findings
     from codemojex.cli.doctor.storage import LOST_DATA
+    from codemojex.process.new_database import prepare_default_database
     from codemojex.store import revision
     from codemojex.store.errors import StoreError
     from codemojex.telemetry.logs import start_logs
@@ -89,6 +90,7 @@ def init(
     restrict_settings_file()
     added_values: dict[str, str] = {}
     try:
+        prepare_default_database(settings)
         diagnosis = runtime.run(lambda: _diagnose(settings, saved_values))
         if not diagnosis.refusal and (folder := runtime.run(lambda: _make_separate_home_if_needed(settings))):
             settings = settings.model_copy(update={"codemojex_home": folder})
@@ -113,8 +115,6 @@ def init(
     is_interactive = not known_token and not as_json  # a script that supplies the token expects no question
     # Another zone would shift the days of existing players, so only a new database gets the question.
     settings = offer_time_zone(settings, file, may_ask=is_interactive and is_new and sys.stdin.isatty())
-    if settings.database_url is None:
-        settings.make_home()
     progress(revision.upgrade(settings.store_url, settings.daily_tz))
     if is_interactive:
         offer_alerts(settings, file)

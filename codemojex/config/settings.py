@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import contextlib
-import logging
 import os
 import re
+import shlex
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from difflib import get_close_matches
@@ -44,8 +44,7 @@ from codemojex.config.sources import current_file, find_sources
 from codemojex.config.sources import settings_file as settings_file
 from codemojex.config.unexpanded import SQLITE_URL, describe_unexpanded
 
-log = logging.getLogger(__name__)
-
+_DEFAULT_HOME = Path("~/.local/share/codemojex")
 _TELEGRAM_API = "https://api.telegram.org"
 _ALL_INTERFACES = ("0.0.0.0", "::")  # noqa: S104
 _QUEUE_NAME_PATTERN = re.compile(r"[A-Za-z0-9._-]{1,128}")
@@ -306,7 +305,7 @@ class Settings(BaseSettings):
     telegram_max_rate: float | None = Field(None, ge=1, le=100_000)
     database_url: Annotated[str | None, AfterValidator(_check_database_path)] = None
     redis_url: str | None = None
-    codemojex_home: Annotated[Path, AfterValidator(_check_folder)] = Path("~/.local/share/codemojex")
+    codemojex_home: Annotated[Path, AfterValidator(_check_folder)] = _DEFAULT_HOME
 
     guess_queue: QueueName = "cm"
     notify_queue: QueueName = "cm.notify"
@@ -410,7 +409,7 @@ class Settings(BaseSettings):
     def overlooked_home(self) -> Path | None:
         """The default data folder, if it holds the SQLite database and `home` does not; otherwise None.
 
-        This happens after an upgrade from early 0.1.0, which ignored XDG_DATA_HOME.
+        This happens if only some shells set XDG_DATA_HOME, or after an upgrade from early 0.1.0, which ignored it.
         """
         default_home = self.codemojex_home.expanduser()
         default_has_database, home_has_database = (
@@ -449,17 +448,25 @@ class Settings(BaseSettings):
         """Host and port of OPS_LISTEN; None if it is unset."""
         return None if self.ops_listen is None else _host_and_port(self.ops_listen)
 
-    def make_home(self) -> Path:
+    @property
+    def is_home_disk_missing(self) -> bool:
+        """Whether CODEMOJEX_HOME is to hold the database, but lacks its parent folder, as on an unmounted disk."""
+        is_chosen = self.codemojex_home.expanduser() != _DEFAULT_HOME.expanduser()
+        return is_chosen and self.database_url is None and not os.path.exists(self.home.parent)
+
+    def make_home(self, *, is_for_bot: bool = True) -> Path:
         """Create the data folder if it is missing, with access for this user only.
 
+        Args:
+            is_for_bot: if false, missing parent folders are always created, because no real game can be overlooked.
+
         Raises:
-            BadSettings: it cannot be created, or it holds the database or the queue and is not writable.
+            BadSettings: it cannot or must not be created, or it holds the database or the queue and is not writable.
         """
-        if "codemojex_home" in self.model_fields_set and not self.home.parent.exists():
-            log.warning(
-                "creating CODEMOJEX_HOME and its missing parent folders; check the path: %s",
-                self.home,
-                extra={"event_key": "settings.home_created"},
+        if is_for_bot and self.is_home_disk_missing:
+            raise BadSettings(
+                f"CODEMOJEX_HOME: the folder {self.home.parent} does not exist. Mount its disk or correct the path. "
+                f"For a new game, first run `mkdir -p {shlex.quote(str(self.home.parent))}`."
             )
         try:
             self.home.mkdir(mode=0o700, parents=True, exist_ok=True)

@@ -337,7 +337,7 @@ def _home_folder(ephemeral: bool) -> Iterator[Path]:
     if not ephemeral:
         settings = read_settings(_env_file=None)
         old_home = settings.codemojex_home.expanduser()  # early 0.1.0 ignored XDG_DATA_HOME
-        if outcome := saved_games.import_legacy_games(old_home, settings.make_home()):
+        if outcome := saved_games.import_legacy_games(old_home, settings.make_home(is_for_bot=False)):
             sys.stderr.write(f"codemojex: {outcome}\n")
         home = settings.home / saved_games.SAVED_GAMES_FOLDER
         home.mkdir(mode=0o700, exist_ok=True)

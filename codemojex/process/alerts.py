@@ -42,7 +42,8 @@ def make_alerter(settings: Settings) -> Alerter | None:
     """Return this process's alerter, or None without OPERATOR_CHAT_ID or a token."""
     if settings.operator_chat_id is None or settings.bot_id is None:
         return None
-    file = FileCopy(settings.home / f"alerts-{settings.bot_id}.json")
+    # An alert about a missing disk must not create its folders, or the next start would begin a new game there.
+    file = FileCopy(settings.home / f"alerts-{settings.bot_id}.json", not settings.is_home_disk_missing)
     return Alerter(partial(_send, settings, settings.operator_chat_id), file, collect_secrets(settings))
 
 

@@ -19,6 +19,7 @@ from codemojex.config.settings import BadSettings, Settings
 from codemojex.monitoring.alerts.alerter import Alerter
 from codemojex.process.alerts import make_alerter, prepare_to_send, run_with_alerts
 from codemojex.process.connections import Connections, open_connections
+from codemojex.process.new_database import prepare_default_database
 from codemojex.process.queue_guard import open_guarded_connections
 from codemojex.process.right_database import require_database
 from codemojex.process.supervisor import Part, Supervisor
@@ -124,6 +125,8 @@ async def _run_once(
     scripts.read_all()
     # SQLite's driver runs in threads, which must not wait the default 5 ms for a busy event loop to release the GIL.
     sys.setswitchinterval(_SWITCH_INTERVAL_S)
+    if not overrides.simulated:
+        prepare_default_database(settings)
     if settings.database_url is None or settings.redis_url is None:
         settings.make_home()
     async with contextlib.AsyncExitStack() as stack:

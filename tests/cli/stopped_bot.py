@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 import json
+import re
+import shlex
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -106,6 +109,12 @@ class Bot:
         done = await asyncio.to_thread(run_in_folder, words, self.folder, environment)
         assert (code in (None, done.returncode), "Traceback" in done.stderr) == (True, False), done
         return done.stdout + done.stderr
+
+    async def undo(self, output: str) -> None:
+        """Paste the undo command in ``output`` into a shell."""
+        words = shlex.split(re.search(r"To undo this, run `(.*?)`", output)[1])
+        assignments = list(itertools.takewhile(lambda word: "=" in word, words))
+        await self.run(*words[len(assignments) + 1 :], **dict(word.split("=", 1) for word in assignments))
 
 
 def days_ago(days):

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
-import shlex
 import sqlite3
 from contextlib import closing
 
@@ -39,8 +37,7 @@ async def test_printed_command_brings_the_real_game_back(bot, owner):
         True,
     )
     assert [row[1] for row in contents(bot.url)["deployment"]] == [owner]
-    _, *undo = shlex.split(re.search(r"To undo this, run `(.*?)`", output)[1])
-    await bot.run(*undo)
+    await bot.undo(output)
     assert contents(bot.url) == real_game
 
 
@@ -97,9 +94,7 @@ async def test_copy_prints_a_command_that_brings_the_real_game_back(bot, owner):
     output = await bot.run("db", "copy", "--replace", bot.url, **source)
 
     assert contents(bot.url) == contents(source["DATABASE_URL"])
-    variable, _, *undo = shlex.split(re.search(r"To undo this, run `(.*?)`", output)[1])
-    assert variable == "DATABASE_URL=TARGET_URL"
-    await bot.run(*undo, DATABASE_URL=bot.url)
+    await bot.undo(output)
     assert contents(bot.url) == real_game
 
 
@@ -156,7 +151,10 @@ async def test_copy_leaves_a_damaged_game_of_another_bot_alone(bot):
 @on_default_database
 async def test_printed_command_does_not_lead_to_the_database_of_the_settings_file(bot):
     file, elsewhere = backup_of(bot, bot.id), source_of(bot, TEST_BOT)
-
+    other_game = contents(elsewhere["DATABASE_URL"])
     output = await bot.run("restore", "--replace", file, **elsewhere)
+    live_game = contents(bot.url)
 
-    assert "To undo this, run `DATABASE_URL=TARGET_URL " in output
+    await bot.undo(output)
+
+    assert (contents(bot.url), contents(elsewhere["DATABASE_URL"])) == (live_game, other_game)

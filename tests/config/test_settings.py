@@ -198,7 +198,7 @@ def test_same_name_for_both_queues_is_rejected(monkeypatch):
 
 
 def test_make_home_creates_a_folder_only_its_owner_can_access(monkeypatch, tmp_path):
-    monkeypatch.setenv("CODEMOJEX_HOME", str(tmp_path / "new" / "home"))
+    monkeypatch.setenv("CODEMOJEX_HOME", str(tmp_path / "home"))
 
     home = read_settings(_env_file=None).make_home()
 

@@ -91,8 +91,6 @@ ADVICE = {
     "send.reply_lost": f"The player may get the message twice. {_NETWORK}",
     "send.server_unavailable": "Restore the connection to `server`. The messages are kept.",
     "settings.comment_ignored": "Put the comment on its own line.",
-    "settings.database_overlooked": "To continue with that data, set `CODEMOJEX_HOME` to `folder`, and restart.",
-    "settings.home_created": "If you expected existing data, stop the bot, and correct the path or mount its disk.",
     "settings.port_ignored": "Replace `PORT` in the settings file with one of those settings.",
     "settings.unknown_in_environment": "Check the spelling; `meant` has the closest setting.",
     "settings.unknown_in_file": "Check the spelling; `meant` has the closest setting.",

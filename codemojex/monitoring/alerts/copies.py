@@ -86,6 +86,7 @@ class FileCopy:
     """
 
     path: Path
+    creates_parents: bool = True
 
     async def read(self) -> str:
         """Return the text."""
@@ -114,7 +115,7 @@ class FileCopy:
 
     @contextlib.contextmanager
     def _open(self) -> Iterator[io.FileIO]:
-        self.path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        self.path.parent.mkdir(mode=0o700, parents=self.creates_parents, exist_ok=True)
         with io.FileIO(os.open(self.path, os.O_RDWR | os.O_CREAT, 0o600), "r+") as file:
             fcntl.flock(file, fcntl.LOCK_EX)
             yield file

@@ -1,0 +1,60 @@
+"""Refuse to create the default SQLite database if the settings suggest that the game is somewhere else.
+
+The comparison with the backups cannot catch these mistakes, because a wrong data folder hides the backups too.
+"""
+
+from __future__ import annotations
+
+import os
+import shlex
+from collections.abc import Iterator
+from difflib import get_close_matches
+
+from codemojex.config.settings import VARIABLE_NAMES, BadSettings, Settings
+from codemojex.config.sources import current_file, settings_file
+from codemojex.store import revision
+from codemojex.store.urls import database_url
+
+_MIN_SIMILARITY = 0.85
+
+
+def prepare_default_database(settings: Settings) -> None:
+    """Create the folder of the default SQLite database, unless DATABASE_URL names another database.
+
+    Raises:
+        BadSettings: the database does not exist yet and was probably not meant to be here, or the folder is unusable.
+    """
+    if settings.database_url is not None:
+        return
+    if revision.is_missing(database_url(settings.store_url)):
+        _refuse_misspelt_location(settings)
+        if folder := settings.overlooked_home:
+            raise BadSettings(
+                f"XDG_DATA_HOME selects {settings.home}, which has no database, but there is one in {folder}. To use "
+                f"that game, set CODEMOJEX_HOME={shlex.quote(str(folder))}. To start a new one, set "
+                f"CODEMOJEX_HOME={shlex.quote(str(settings.home))}."
+            )
+    settings.make_home()
+
+
+def _refuse_misspelt_location(settings: Settings) -> None:
+    unset_names = ["DATABASE_URL", "DATABASE_URL_FILE"]
+    if "codemojex_home" not in settings.model_fields_set:
+        unset_names.append("CODEMOJEX_HOME")
+    for name, place in _variables_with_values():
+        if name.upper() not in VARIABLE_NAMES and (
+            matches := get_close_matches(name.upper(), unset_names, 1, _MIN_SIMILARITY)
+        ):
+            raise BadSettings(
+                f"{name} in {place} looks like a misspelling of {matches[0]}, so no new database was created in "
+                f"{settings.home}. Correct the name. If it belongs to another program, remove it until the database "
+                "has been created."
+            )
+
+
+def _variables_with_values() -> Iterator[tuple[str, str]]:
+    """Yield the name of each variable that has a value, and where it is set."""
+    yield from ((name, "the environment") for name, value in os.environ.items() if value)
+    # `init` may have been given a settings file that it has yet to write.
+    if (path := settings_file()) and path.exists() and (file := current_file()):
+        yield from ((entry.name, str(path)) for entry in file.entries.values() if entry.value)
