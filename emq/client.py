@@ -8,7 +8,6 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, ParamSpec
 
 from .backoff import until_reached
-from .connection.eviction import warn_if_eviction_enabled
 from .connection.native import NativeSupport, Wire
 from .connection.transport import REMEMBER_MS, log
 from .connection.urls import parse_url
@@ -128,7 +127,7 @@ async def connect(
 async def open_connector(
     url: str, wire: Wire = "auto", remember_ms: int = REMEMBER_MS, *, check_eviction: bool = False
 ) -> Connector:
-    """Like :func:`connect`, but lease no node id, and warn about eviction only if ``check_eviction`` is true."""
+    """Like :func:`connect`, but lease no node id, and read the eviction policy only if ``check_eviction`` is true."""
     endpoint = parse_url(url)
     if wire not in (4, 6, "auto"):
         raise EmqError(f"wire must be 4, 6 or 'auto', not {wire!r}")
@@ -143,7 +142,7 @@ async def open_connector(
     try:
         await executors.check_required()
         if check_eviction:
-            await warn_if_eviction_enabled(topology)
+            await conn._eviction.read()
     except BaseException:
         await conn.close()
         raise

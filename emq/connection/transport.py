@@ -19,6 +19,7 @@ from ..errors import Closed, EmptyPipeline
 from ..keys import slot
 from ..scripts import Script, only_reads
 from .delivery import Delivery
+from .eviction import EvictionGuard
 from .frames import Frames, LazySequence, large_indexes
 from .large import SplitDelivery
 from .migration import longest_wait_s
@@ -87,6 +88,7 @@ class Transport:
         self._migration_timeout_s = endpoint.migration_timeout_s
         self._loop = asyncio.get_running_loop()
         self._pool = Pool(limit)
+        self._eviction = EvictionGuard(topology)
         self._node: NodeKeeper | None = None
         self._closed = False
 
@@ -333,6 +335,7 @@ class Transport:
         self._pool.close()
         node, self._node = self._node, None
         try:
+            await self._eviction.close()
             if node is not None:
                 await node.release()
         finally:
@@ -352,6 +355,10 @@ class Transport:
         delivery = Delivery(self._topology, slot(keys[0]), frames, _load_command(script), self._timeout_s)
         (reply,) = await delivery.run()
         return checked(reply)
+
+    async def _require_no_eviction(self) -> None:
+        """Raise ``NotSent`` if the server may delete jobs; see `EvictionGuard.check`."""
+        await self._eviction.check()
 
     async def _ensure_connected(self, key: str) -> None:
         """Open a connection to the server of ``key``, unless one is open."""

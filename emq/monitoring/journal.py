@@ -92,6 +92,7 @@ class WorkerRow:
         stopping: it claims no more jobs.
         serial: it runs one job at a time across all its queues.
         failing: the steps that it keeps trying in vain.
+        eviction: why its tasks cannot be enqueued, if the server's eviction policy may delete jobs.
     """
 
     id: str
@@ -112,6 +113,7 @@ class WorkerRow:
     stopping: bool = False
     serial: bool = False
     failing: tuple[FailingStep, ...] = ()
+    eviction: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -243,6 +245,7 @@ def _worker_row(queue: str, state: Mapping[str, Any], seen_ms: int, now_ms: int)
         outbox_problem=state.get("outbox"),
         stopping=bool(state.get("stopping")),
         serial=bool(state.get("serial")),
+        eviction=state.get("eviction"),
         failing=tuple(
             FailingStep(str(step), seen_ms - age_ms, str(error))
             for step, age_ms, error in state.get("failing", ())
@@ -259,6 +262,7 @@ def _combine(first: WorkerRow, second: WorkerRow) -> WorkerRow:
         seen_ms=max(first.seen_ms, second.seen_ms),
         running=tuple(sorted(first.running + second.running, key=lambda job: job.started_ms)),
         stuck=first.stuck or second.stuck,
+        eviction=first.eviction or second.eviction,
         has_outbox=first.has_outbox or second.has_outbox,
         outbox_problem=first.outbox_problem or second.outbox_problem,
         failing=tuple({each.step: each for each in second.failing + first.failing}.values()),

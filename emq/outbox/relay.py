@@ -137,8 +137,11 @@ class OutboxRelay:
         try:
             while await self._send():
                 pass
-        except (NotSent, Uncertain, ServerRefused):
-            return False
+        except (NotSent, Uncertain, ServerRefused) as error:
+            if self.conn._eviction.refusal() is None:
+                return False
+            # Unlike an outage, this does not pass by itself. The rows stay in the table, and the worker may exit.
+            await self._report(error)
         return True
 
     async def metrics(self) -> list[Metric]:
@@ -176,6 +179,7 @@ class OutboxRelay:
     async def _send(self) -> bool:
         """Handle one batch of due rows, and return whether there were any."""
         self._woken.clear()
+        await self.conn._require_no_eviction()
         async with self._sending, self._database.session() as connection:
             sender = Sender(self.conn, self._receipts, connection, keeps_rows=self._keeps_rows)
             await sender.run()

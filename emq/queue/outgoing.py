@@ -64,6 +64,7 @@ async def send_one(
     Args:
         attempts: the task's attempt limit, which decides whether a late resend is safe.
     """
+    await queue.conn._require_no_eviction()
     id, sent_at = options.id or mint("JOB"), now()
     try:
         try:
@@ -79,6 +80,7 @@ async def send_one(
 
 async def send_calls(conn: Connector, batch: Batch, has_single_attempt: Callable[[], bool]) -> Answers:
     """Enqueue prepared calls. If a reply is lost, send them once more; see `resend`."""
+    await conn._require_no_eviction()
     send, sent_at = partial(send_batch, conn, batch), now()
     try:
         try:

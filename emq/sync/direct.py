@@ -163,6 +163,11 @@ class DirectConnector:
                 raise self._give_up(line, lines, error) from error
         return self._thread.run(self._send_and_borrow(script, key, frames, lines))
 
+    async def _require_no_eviction(self) -> None:
+        """See `Connector._require_no_eviction`. The event loop is needed only to confirm a refusal."""
+        if self._conn._eviction.refusal() is not None:
+            self._thread.run(self._conn._require_no_eviction())
+
     def close(self) -> None:
         """Close the lines, and interrupt the calls that use them."""
         self._closed = True
