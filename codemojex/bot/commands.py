@@ -18,7 +18,6 @@ from telegram.ext.filters import BaseFilter
 from codemojex.bot.filters import GROUP, PERSON, PRIVATE, SENT_AS_CHAT, Handler
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
-from codemojex.play.actions import chats
 from codemojex.play.actions.touches import Touches
 from codemojex.play.context.rate_limits import RateLimitKind
 
@@ -68,7 +67,6 @@ class Command:
     admins: AdminLookup
     cost: Cost
     open_to_banned: bool
-    registers: bool
     takes_arguments: bool
     completions: Completions
     touches: Reach
@@ -97,8 +95,6 @@ class Command:
     def _handle(self, turn: Turn) -> None:
         if turn.args and not self.takes_arguments:
             raise UnknownArgument(turn.command, turn.args[0])
-        if self.registers and turn.private and turn.pressed is None:
-            chats.register(turn.ctx)
         self.callback(turn)
 
 
@@ -114,7 +110,6 @@ def command(
     admins: AdminLookup = AdminLookup.NEVER,
     cost: Cost = (RateLimitKind.COMMAND,),
     open_to_banned: bool = False,
-    registers: bool = False,
     takes_arguments: bool = True,
     completions: Completions | None = None,
 ) -> Callable[[Callback], Command]:
@@ -130,8 +125,6 @@ def command(
         in_groups: a separate handler for groups. If given, the decorated function handles only private chats.
         cost: the rate limits it counts against, or a function of the first argument that returns them.
         open_to_banned: banned players may use the command in their private chat.
-        registers: typing the command in a private chat registers the sender, because it stores a preference.
-            Pressing its buttons does not, because old buttons remain in the chat after ``/privacy forget``.
         takes_arguments: if False, any argument is refused.
         completions: groups of words for the terminal's tab completion, keyed by the arguments typed so far.
     """
@@ -146,7 +139,6 @@ def command(
         admins=admins,
         cost=cost,
         open_to_banned=open_to_banned,
-        registers=registers,
         takes_arguments=takes_arguments,
         completions=completions or {},
         touches=touches,

@@ -12,6 +12,7 @@ from telegram import Bot, Chat, Message, Update
 from codemojex.bot.raw_updates import RawUpdate, part, pressed_command
 from codemojex.game.refusals import AdminsOnly, GameRefused, GuessRefused
 from codemojex.game.words import Vocabulary
+from codemojex.play.actions import chats
 from codemojex.play.actions.types import language_for
 from codemojex.play.context import Context
 from codemojex.play.outbox import kinds, payloads
@@ -153,6 +154,14 @@ class Turn:
         Buttons stay in a chat forever, so an old confirmation must not apply to something that began after it.
         """
         return self.pressed is not None and self.pressed.shown_at < (moment - _CLOCK_TOLERANCE).timestamp()
+
+    def register_for_preference(self) -> None:
+        """Register the sender of a private command that is about to store a preference.
+
+        A button counts only on a menu that the bot still knows, because old ones stay in the chat after a deletion.
+        """
+        if self.private and (self.pressed is None or self.pressed_message is not None):
+            chats.register(self.ctx)
 
     def reply(self, text: str, markup: Mapping[str, Any] | None = None) -> None:
         """Send a message to the chat and topic of the update."""

@@ -6,19 +6,36 @@ import pytest
 
 from codemojex.bot.buttons import COMMANDS as OLD_BUTTONS
 from codemojex.bot.handlers import command_table
+from codemojex.local.telegram import Message
 from codemojex.play.outbox.buttons import ButtonAction, Tap, tap_data
 from codemojex.play.people.players import is_known
+from codemojex.texts.deep_links import GROUPS_PAYLOAD
 
 STARTS = {"start", "new", "daily", "invite"}
-PREFERENCES = {"settings", "skip"}
-"""Typing one of these asks the bot to store a choice. Their buttons register nobody."""
-WITH_ARGUMENTS = (
-    "/coach yes",
-    "/daily remind",
-    "/daily remind off",
+PREFERENCES = (
+    "/daily clock 12:00",
+    "/daily remind 8pm",
     "/daily remind usual",
     "/daily zone Berlin",
-    "/daily clock 12:00",
+    "/settings mode blind",
+    "/skip",
+)
+"""Typing one of these asks the bot to store a choice. Their old buttons register nobody."""
+STORING_NOTHING = (
+    "/daily leave",
+    "/daily nonsense",
+    "/daily remind",
+    "/daily remind 8pm Atlantis",
+    "/daily remind off",
+    "/daily zone",
+    "/daily zone Atlantis",
+    "/settings",
+    "/settings mode",
+    "/settings mode nonsense",
+    f"/start {GROUPS_PAYLOAD}",
+)
+WITH_ARGUMENTS = (
+    "/coach yes",
     "/giveup yes",
     "/invite start",
     "/invite new",
@@ -27,7 +44,6 @@ WITH_ARGUMENTS = (
     "/pin 1 a",
     "/privacy export",
     "/rematch 1",
-    "/settings mode blind",
     "/stats games",
     "/stats game 1",
     "/top shown",
@@ -56,21 +72,25 @@ async def assert_unknown(game, person, step):
 async def ada(game):
     """Ada has played alone and in today's daily, and has then been forgotten."""
     ada = await game.person("Ada")
-    await ada.says("/new", WRONG, "/daily", "/privacy forget yes")
+    await ada.says("/settings", "/new", WRONG, "/daily", "/privacy forget yes")
     return ada
 
 
 @pytest.mark.thorough
 async def test_old_buttons_do_not_register_a_player(game, ada):
     keys = [data for played in game.games for data in keys_of(played)]
-    for data in (*keys, *commands(without=STARTS), *WITH_ARGUMENTS, *OLD_BUTTONS):
-        await ada.forges(data)
+    old_menu = ada.chat.messages[0]
+    buttons = (*commands(without=STARTS), *PREFERENCES, *STORING_NOTHING[:-1], *WITH_ARGUMENTS, *OLD_BUTTONS)
+    for data in (*keys, *buttons):
+        keyboard = {"inline_keyboard": [[{"text": "old", "callback_data": data}]]}
+        await ada.person.press(Message(old_menu.raw | {"reply_markup": keyboard}), "old")
+        await game.rest()
         await assert_unknown(game, ada, data)
 
 
 @pytest.mark.thorough
 async def test_other_commands_and_messages_do_not_register_a_player(game, ada):
-    for text in (*commands(without=STARTS | PREFERENCES), "/privacy export", "/nonsense", "thanks", WRONG):
+    for text in (*commands(without=STARTS | {"skip"}), "/privacy export", "/nonsense", "thanks", WRONG):
         await ada.says(text)
         await assert_unknown(game, ada, text)
 
@@ -91,7 +111,18 @@ async def test_watching_a_group_game_does_not_register_a_player(game):
     for data in keys_of(finished):
         await group.ada.forges(data)
         await assert_unknown(game, group.ada, data)
-    for text in ("🍎", "/board", "/stats", "/top", "/hint", "/coach", "/share", "/verify", "/new ?"):
+    for text in (
+        "🍎",
+        "/board",
+        "/stats",
+        "/top",
+        "/hint",
+        "/coach",
+        "/share",
+        "/verify",
+        "/new ?",
+        "/daily",
+    ):
         await group.ada.says(text)
         await assert_unknown(game, group.ada, text)
 
@@ -99,9 +130,26 @@ async def test_watching_a_group_game_does_not_register_a_player(game):
     assert await is_registered(game, group.ada)
 
 
-@pytest.mark.parametrize("name", sorted(STARTS | PREFERENCES))
-async def test_explicit_command_registers_the_player(game, ada, name):
-    await ada.says(f"/{name}")
+async def test_a_command_that_stores_nothing_does_not_register_a_player(game, ada):
+    for text in STORING_NOTHING:
+        await ada.says(text)
+        assert ada.last, text
+        await assert_unknown(game, ada, text)
+
+
+@pytest.mark.parametrize("text", [*(f"/{name}" for name in sorted(STARTS)), *PREFERENCES])
+async def test_explicit_command_registers_the_player(game, ada, text):
+    await ada.says(text)
+
+    assert await is_registered(game, ada)
+
+
+async def test_a_choice_in_a_new_menu_registers_the_player(game, ada):
+    await ada.says("/settings")
+    await ada.presses("/settings mode")
+    await assert_unknown(game, ada, "the menu")
+
+    await ada.presses("/settings mode blind")
 
     assert await is_registered(game, ada)
 

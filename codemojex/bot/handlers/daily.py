@@ -18,7 +18,6 @@ from codemojex.texts import times, zones
     menu=Menu.EVERYWHERE,
     order=20,
     in_groups=contests.answer_in_group,
-    registers=True,
     completions={"": (("remind", "zone", "clock"),), "remind": (("usual", "off"),)},
 )
 def daily_(turn: Turn) -> None:
@@ -34,10 +33,12 @@ def daily_(turn: Turn) -> None:
         case ["remind", "off"] | ["off"]:
             turn.show(*texts.reminder_menu(daily.stop_reminders(ctx)))
         case ["remind", "usual"]:
+            turn.register_for_preference()
             turn.show(*texts.reminder_menu(daily.remind_at(ctx, None)))
         case ["remind", *words] if time := times.read_time(words):
             _remind_at(turn, time[0], " ".join(time[1]))
         case ["clock", *words] if (time := times.read_time(words)) and not time[1]:
+            turn.register_for_preference()
             turn.show(*texts.zone_confirmation(daily.set_clock(ctx, time[0], texts.likely_zones()), ctx.now))
         case ["zone" | "clock", *words]:
             _set_zone(turn, " ".join(words))
@@ -47,10 +48,11 @@ def daily_(turn: Turn) -> None:
 
 def _remind_at(turn: Turn, minute: int, location: str) -> None:
     """Set the reminder, and ask for the player's time zone unless it is known or ``location`` names it."""
-    if location:
-        zone = zones.find(location)
-        if zone is None:
-            raise _unknown_argument_error(turn)
+    zone = zones.find(location) if location else None
+    if location and zone is None:
+        raise _unknown_argument_error(turn)
+    turn.register_for_preference()
+    if zone is not None:
         daily.set_zone(turn.ctx, zone)
     reminder, texts = daily.remind_at(turn.ctx, minute), turn.texts
     turn.show(
@@ -63,6 +65,7 @@ def _set_zone(turn: Turn, location: str) -> None:
     if zone is None:
         turn.show(*turn.texts.zone_menu(daily.reminder(turn.ctx), turn.ctx.now, unknown=location))
     else:
+        turn.register_for_preference()
         turn.show(*turn.texts.zone_confirmation(daily.set_zone(turn.ctx, zone), turn.ctx.now))
 
 

@@ -67,6 +67,9 @@ def start(turn: Turn) -> None:
 
 def follow_link(turn: Turn, payload: str) -> None:
     """Open the game or the room that a link names. Otherwise greet the player."""
+    if payload == GROUPS_PAYLOAD:  # this link is for leaving, so it registers nobody
+        contests.leave(turn, "")
+        return
     chats.register(turn.ctx)
     match parse_app_target(payload):
         case AppTarget("room", str(code)):
@@ -86,8 +89,6 @@ def follow_link(turn: Turn, payload: str) -> None:
             challenges.play_rematch(turn, int(game_id))
         case None if payload == RESUME_PAYLOAD:
             handover.resume(turn)
-        case None if payload == GROUPS_PAYLOAD:
-            contests.leave(turn, "")
         case _:
             greet(turn)
 

@@ -18,11 +18,10 @@ def hint(turn: Turn) -> None:
         turn.reply(turn.texts.hint_in_private())
 
 
-@command(
-    "skip", touches=Touches.PLAYER, menu=Menu.HIDDEN, senders=PRIVATE, registers=True, takes_arguments=False
-)
+@command("skip", touches=Touches.PLAYER, menu=Menu.HIDDEN, senders=PRIVATE, takes_arguments=False)
 def skip(turn: Turn) -> None:
     """Turn off the tips for newcomers."""
+    turn.register_for_preference()
     hints.skip_tips(turn.ctx)
     if turn.pressed is None:
         turn.reply(turn.texts.tips_skipped())

@@ -29,7 +29,6 @@ _FIRST_PAGE_SETTINGS = ("level", "clock", "daily", "language")
     order=180,
     senders=PERSON | ANONYMOUS,
     admins=AdminLookup.ALWAYS,
-    registers=True,
     completions={
         "": (tuple(PERSONAL_SETTINGS),),
         **{name: (tuple(each.words),) for name, each in PERSONAL_SETTINGS.items()},
@@ -50,6 +49,7 @@ def settings_(turn: Turn) -> None:
 
 
 def _change(turn: Turn, setting: Setting, word: str) -> None:
+    turn.register_for_preference()
     # The button on a group's greeting has no menu to update, and a new one would be sent to every member.
     is_from_greeting = turn.pressed is not None and not turn.private and turn.pressed_message is None
     try:

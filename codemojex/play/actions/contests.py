@@ -11,6 +11,7 @@ from codemojex.play.context import Context
 from codemojex.play.daily import contestants, contests, posts
 from codemojex.play.daily.contestants import ContestMembership, Listing
 from codemojex.play.daily.posts import PostRequest
+from codemojex.play.lifecycle.schedules import placeholder_player
 from codemojex.play.outbox import cards
 from codemojex.play.rooms import group_links
 from codemojex.play.rooms.rooms import Room
@@ -20,7 +21,7 @@ from codemojex.store.pipelining import run_both
 @action()
 def post(ctx: Context, *, by_button: bool = False) -> None:
     """Post today's daily in the actor's group or topic, or move the post down. A button leaves a fresh post alone."""
-    ctx.register()
+    ctx.find_player()  # a person who only asks for the post is not registered
     room = ctx.room()
     contests.activate(ctx.tx, room.id, ctx.now, ctx.rules.tz)
     _publish(ctx, room, PostRequest.FIND if by_button else PostRequest.MOVE)
@@ -133,7 +134,7 @@ def _open_posts(ctx: Context, room: Room, day: str | None = None) -> list[int]:
 
 
 def _publish(ctx: Context, room: Room, request: PostRequest | None = None) -> None:
-    player, rules = ctx.player(), ctx.rules
+    opener, rules = ctx.find_player() or placeholder_player(ctx.tx, ctx.now), ctx.rules
     ctx.announce(
-        *posts.publish(ctx.tx, room, player, ctx.now, rules.mint, rules.rng, rules.tz, request=request)
+        *posts.publish(ctx.tx, room, opener, ctx.now, rules.mint, rules.rng, rules.tz, request=request)
     )

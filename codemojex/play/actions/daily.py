@@ -51,8 +51,8 @@ def start(ctx: Context) -> GameView | DailyAlreadyFinished:
 
 @action(private_only=True)
 def reminder(ctx: Context) -> Reminder:
-    """Return the player's reminder settings."""
-    return _reminder(ctx, _prepare_subscriber(ctx))
+    """Return the player's reminder settings, or the defaults if they are not registered."""
+    return _reminder(ctx, ctx.player_id())
 
 
 @action(private_only=True)
@@ -72,9 +72,9 @@ def remind_at(ctx: Context, minute: int | None) -> Reminder:
 @action(private_only=True)
 def stop_reminders(ctx: Context) -> Reminder:
     """Turn the player's reminders off."""
-    player_id = _prepare_subscriber(ctx)
-    reminders.stop(ctx.tx, player_id)
-    return _reminder(ctx, player_id)
+    if (player := ctx.find_player()) is not None:
+        reminders.stop(ctx.tx, player.id)
+    return _reminder(ctx, ctx.actor.id)
 
 
 @action(private_only=True)

@@ -38,7 +38,7 @@ class ChangedSettings:
 
 @action()
 def show(ctx: Context) -> CurrentSettings:
-    """Return the settings of the actor's chat."""
+    """Return the settings of the actor's chat. A person who is not registered gets the defaults."""
     return _current_settings(ctx, _chat_id(ctx))
 
 
@@ -56,7 +56,10 @@ def change(ctx: Context, name: str, value: str) -> ChangedSettings:
     Raises:
         NotASetting: the chat has no such setting, or the value is invalid.
         AdminsOnly: the chat is a group and the actor is not an admin.
+        NotRegistered: the chat is private, and the actor is not registered.
     """
+    if ctx.actor.private:
+        ctx.player()
     chat_id = _chat_id(ctx)
     setting = _editable_setting(ctx, chat_id, name)
     word = setting.word(value)
@@ -85,8 +88,6 @@ def _plan_daily_post(ctx: Context, minute: int | None) -> None:
 
 def _chat_id(ctx: Context) -> int:
     """Return the id under which the settings are stored: the supergroup's id if the group was migrated."""
-    if ctx.actor.private:
-        ctx.player()
     return ctx.room().chat_id or ctx.actor.chat.id
 
 

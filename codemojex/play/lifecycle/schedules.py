@@ -130,7 +130,7 @@ def turn_on_daily(
     # A room's daily posts pause after several in a row get no response. `idle_posts` counts those posts, so setting it
     # to 1 restarts the count, with today's post as the first.
     contests.activate(tx, room.id, now, tz, idle_posts=1)
-    return posts.publish(tx, room, _placeholder_player(tx, now), now, mint, rng, tz) if is_due else []
+    return posts.publish(tx, room, placeholder_player(tx, now), now, mint, rng, tz) if is_due else []
 
 
 def run_scheduled(
@@ -154,7 +154,7 @@ def run_scheduled(
         is_due = plan_daily(tx, room, now + timedelta.resolution, tz)
         if not (is_due and rooms.is_bot_in_group(tx, room.chat_id)):
             return []
-        return posts.publish_scheduled(tx, room, _placeholder_player(tx, now), now, mint, config.rng, tz)
+        return posts.publish_scheduled(tx, room, placeholder_player(tx, now), now, mint, config.rng, tz)
     if now - start.due_at > _MAX_DELAY or not rooms.is_bot_in_group(tx, room.chat_id):
         return []
     return _open_next_round(tx, room, room.chat_id, now, mint, config)
@@ -168,7 +168,7 @@ def _open_next_round(
     The game records a placeholder, and not a real player, as the person who started it. As a result, any member may end
     the round before the first guess.
     """
-    player = _placeholder_player(tx, now)
+    player = placeholder_player(tx, now)
     requested_options = game_options.parse_options(games.next_game_options(tx, room))
     options = game_options.resolve_options(tx, requested_options, room, player, config.defaults)
     nonce = secrets.token_hex(16)
@@ -182,7 +182,7 @@ def _open_next_round(
     return [] if notice is None else [notice]
 
 
-def _placeholder_player(tx: Connection, now: datetime) -> Player:
+def placeholder_player(tx: Connection, now: datetime) -> Player:
     """Return the placeholder player who opens automatic games, creating their row if necessary."""
     values = {"id": pseudonyms.SYSTEM_PLAYER_ID, "first_name": "", "created_at": now, "seen_at": now}
     tx.execute(_insert_player(tx.dialect.name), values)
