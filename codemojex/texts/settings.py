@@ -91,9 +91,9 @@ class SettingTexts(TextsMixin):
             self._say("privacy-button-keep")
         )
 
-    def forget_cancelled(self) -> Html:
-        """Confirm that the reader has cancelled the deletion."""
-        return self._say("privacy-kept")
+    def forget_cancelled(self, *, is_new_account: bool) -> Html:
+        """Confirm that the reader keeps their data. With ``is_new_account``, the question was about an earlier one."""
+        return self._say("privacy-kept-new" if is_new_account else "privacy-kept")
 
     def request_started(self, kind: RequestKind) -> Html:
         """Confirm that an export or deletion has started."""

@@ -7,8 +7,12 @@ import json
 from datetime import UTC, datetime
 
 import pytest
+from sqlalchemy import select
 
-from tests.flows.steps import KEPT_AFTER_FORGET
+from codemojex.play.daily.contests import entrants_of
+from codemojex.store import schema
+from codemojex.texts.steps import PLAY_AND_JOIN_COMMAND
+from tests.flows.steps import KEPT_AFTER_FORGET, create_room
 from tests.support.wording import message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
@@ -152,3 +156,96 @@ async def test_forget_does_not_reset_the_guess_count_of_a_group_game(game):
     assert "Bo" in group.last
     assert [each.number for each in await group.guessed()] == [1, 2, 3]
     assert len({each.player_id for each in await group.guessed()}) == 1
+
+
+def shown(chat, words):
+    """Return the present text of each message in a chat that has these words."""
+    return [message.text for message in chat.messages if words in message.text]
+
+
+async def test_forget_redraws_the_board_and_the_vote_of_an_open_group_game(game):
+    group = await game.group("Fruit", "Ada", "Zebediah", "Cy")
+    await group.ada.says("/new")
+    for player in (group.ada, group.cy, group["Zebediah"]):
+        await player.guesses(NEAR)
+    await group.ada.says("/board")
+    await group["Zebediah"].says("/giveup")
+    board, vote = group.messages[-2:]
+    assert "Zebediah" in board.text
+    assert "Zebediah" in vote.text
+
+    await group["Zebediah"].alone.says("/privacy forget yes")
+
+    texts = {message.message_id: message.text for message in group.messages}
+    assert "Ada" in texts[board.message_id]
+    assert "Zebediah" not in texts[board.message_id]
+    assert texts[vote.message_id] == "0 of 2 votes to give up."
+
+
+async def test_forget_leaves_the_later_vote_of_another_player(game):
+    group = await game.group("Fruit", "Ada", "Bo", "Cy", "Di")
+    await group.ada.says("/new")
+    for player in (group.ada, group.bo, group.cy, group.di):
+        await player.guesses(NEAR)
+    await group.bo.says("/giveup")
+    await group.ada.says("/giveup")
+
+    await group.bo.alone.says("/privacy forget yes")
+
+    [vote] = shown(group, "wants to give up")
+    assert "Ada" in vote
+
+
+async def test_forget_redraws_the_cards_and_the_vote_in_a_friends_room(game):
+    await create_room(game, "Zebediah", "Cy")
+    ada, zebediah, cy = [await game.person(name) for name in ("Ada", "Zebediah", "Cy")]
+    await ada.says("/new")
+    for player in (ada, cy, zebediah):
+        await player.guesses(NEAR)
+    await zebediah.says("/giveup")
+    before = len(shown(ada.chat, "Zebediah"))
+
+    await zebediah.says("/privacy forget yes")
+
+    assert shown(ada.chat, "votes to give up") == ["0 of 2 votes to give up."]
+    assert len(shown(ada.chat, "Zebediah")) == before - 2
+
+
+async def test_keep_my_data_does_not_deny_an_earlier_deletion(game):
+    ada = await game.person("Ada")
+    await ada.says("/start", "/privacy forget", "/privacy forget")
+    first_prompt, second_prompt = ada.chat.messages[-2:]
+    keep = message_text("privacy-button-keep")
+    await ada.says("/privacy forget yes")
+
+    await ada.person.press(first_prompt, keep)
+    await game.rest()
+    assert not saw_message(ada, "privacy-kept")
+
+    await game.pass_time(minutes=1)
+    await ada.says("/start")
+    await ada.person.press(second_prompt, keep)
+    await game.rest()
+    assert ada.chat.messages[-1].text == message_text("privacy-kept-new")
+
+
+@pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
+@pytest.mark.parametrize(("cracks", "result"), [(True, 1), (False, 0)])
+async def test_a_post_shows_the_result_of_a_player_who_returns_to_a_finished_daily(game, cracks, result):
+    group = await game.group("Fruit", "Ada")
+    ada = group.ada.alone
+    await ada.says("/daily")
+    [played] = game.games
+    codes = map("".join, itertools.permutations(played.keyboard, len(played.secret)))
+    wrong = itertools.islice((code for code in codes if code != played.secret), 10)
+    await ada.guesses(*([played.secret] if cracks else wrong))
+    await ada.says("/privacy forget yes")
+
+    await group.ada.says("/daily")
+    await group.ada.presses(PLAY_AND_JOIN_COMMAND)
+
+    [post] = shown(group, "Ada")
+    assert "guessing" not in post
+    room_id = await game.app.store.read(lambda tx: tx.scalar(select(schema.contests.c.room_id)))
+    [entrant] = await game.app.store.read(lambda tx: entrants_of(tx, room_id, played.id, "2026-12-01"))
+    assert entrant.guesses == result

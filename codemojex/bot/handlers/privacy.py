@@ -7,6 +7,7 @@ from datetime import timedelta
 
 from codemojex.bot.commands import command, only_in_private
 from codemojex.bot.turn import Turn
+from codemojex.game.refusals import NotRegistered
 from codemojex.play.actions import privacy
 from codemojex.play.actions.types import RateLimitKind, RequestKind, Touches
 from codemojex.texts.buttons import Menu, menu
@@ -40,7 +41,7 @@ def privacy_(turn: Turn) -> None:
         case ["forget", "yes"]:
             _request(turn, RequestKind.FORGET, turn.texts.forgotten())
         case ["forget", "no"]:
-            turn.show(turn.texts.forget_cancelled())
+            turn.show(_answer_keep(turn))
         case ["forget", *_]:
             turn.show(*_prompt(turn))
         case _:
@@ -54,6 +55,16 @@ def _prompt(turn: Turn) -> Menu:
     return turn.texts.forget_prompt(), menu(
         [(forget_label, "/privacy forget yes"), (keep_label, "/privacy forget no")]
     )
+
+
+def _answer_keep(turn: Turn) -> str:
+    """Answer "Keep my data". That button stays in the chat if the player confirms the deletion elsewhere."""
+    registered_at = privacy.registered_at(turn.ctx)
+    if registered_at is None:
+        raise NotRegistered
+    if privacy.is_being_deleted(turn.ctx):
+        return turn.texts.request_started(RequestKind.FORGET)
+    return turn.texts.forget_cancelled(is_new_account=turn.is_button_older_than(registered_at))
 
 
 def _is_prompt_outdated(turn: Turn) -> bool:

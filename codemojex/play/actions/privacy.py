@@ -36,3 +36,9 @@ def registered_at(ctx: Context) -> datetime | None:
     """Return when the actor's account was created; None if they have none."""
     player = players.known_player(ctx.tx, ctx.actor.id)
     return None if player is None else player.created_at
+
+
+@action(private_only=True, open_to_banned=True)
+def is_being_deleted(ctx: Context) -> bool:
+    """Return whether the actor has confirmed a deletion that is not finished yet."""
+    return requests.is_pending(ctx.tx, ctx.actor.id, RequestKind.FORGET)

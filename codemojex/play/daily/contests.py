@@ -16,7 +16,7 @@ from codemojex.game.duels import DuelResult
 from codemojex.game.friends import day_winners
 from codemojex.play.daily import daily
 from codemojex.play.outbox.cards import CardKind
-from codemojex.store.predicates import any_row
+from codemojex.store.predicates import any_row, is_crack
 from codemojex.store.schema import (
     AnyRow,
     cards,
@@ -26,6 +26,7 @@ from codemojex.store.schema import (
     days,
     entrants,
     games,
+    guesses,
     hints,
     players,
     rooms,
@@ -169,11 +170,19 @@ _LISTED = union(
         any_row(days.c.day, days.c.player_id == contestants.c.player_id, _IS_THAT_DAY),
     ),
 ).subquery()
+_GUESS_LIMIT = select(games.c.guess_limit).where(games.c.id == bindparam("game")).scalar_subquery()
 _HINT_COUNT = select(func.count()).where(
     hints.c.game_id == bindparam("game"), hints.c.player_id == players.c.id
 )
+# A player who finished the daily, was forgotten and came back has their guesses again, but no row in `days`.
+_RESULT_OF_GUESSES = (
+    select(case((func.count().filter(is_crack()) > 0, func.count()), (func.count() >= _GUESS_LIMIT, 0)))
+    .where(guesses.c.game_id == bindparam("game"), guesses.c.player_id == players.c.id)
+    .where(guesses.c.scored_at.is_not(None))
+)
+_RESULT = func.coalesce(days.c.guesses, _RESULT_OF_GUESSES.scalar_subquery())
 _SELECT_ENTRANTS = (
-    select(*players.c["id", "first_name"], days.c.guesses, _HINT_COUNT.label("hints"))
+    select(*players.c["id", "first_name"], _RESULT.label("guesses"), _HINT_COUNT.label("hints"))
     .join_from(_LISTED, players, players.c.id == _LISTED.c.player_id)
     .outerjoin(days, and_(days.c.player_id == players.c.id, _IS_THAT_DAY))
     .where(players.c.banned_at.is_(None))

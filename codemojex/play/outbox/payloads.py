@@ -161,14 +161,14 @@ class Hint(TypedDict):
 class Vote(Replacing):
     """The number of votes to give up, and the player who voted last.
 
-    In a friends' room, ``voted`` says whether the recipient has voted.
+    In a friends' room, ``voted`` says whether the recipient has voted. Nobody is named once that player is forgotten.
     """
 
     votes: int
     needed: int
     game: int
-    name: str
-    player_id: int
+    name: NotRequired[str]
+    player_id: NotRequired[int]
     voted: NotRequired[bool]
 
 

@@ -37,6 +37,7 @@ from codemojex.play.outbox import kinds, once, outbox
 from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef, dump_data
 from codemojex.play.people import pseudonyms, sightings
 from codemojex.play.people.players import Player
+from codemojex.play.privacy import live_messages
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
@@ -261,6 +262,7 @@ def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint,
     refs = _finish_games(tx, player, now, mint, tz)
     refs += contestants.leave(tx, mint, now, player.id, contestants.rooms_listing(tx, player.id))
     _refresh_live_views(tx, player.id)
+    open_game_ids = live_messages.find_games(tx, player.id)
     pseudonym_id = _create_pseudonym(tx, now)
     pseudonyms.link_open_games(tx, player.id, pseudonym_id, mark)
     params = {"player": player.id, "pseudonym": pseudonym_id}
@@ -273,6 +275,7 @@ def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint,
         tx.execute(delete(table).where(table.c.player_id == player.id))
     erase_notices(tx, player, pseudonym_id, now)
     tx.execute(delete(cards).where(cards.c.player_id == player.id))
+    refs += live_messages.redraw(tx, open_game_ids, pseudonym_id, now, mint)
     erase_traces(tx, player.id)
     sightings.forget(tx, mark)
     tx.execute(delete(players).where(players.c.id == player.id))

@@ -58,6 +58,11 @@ def ask(tx: Connection, request: PrivacyRequest, now: datetime) -> PrivacyReques
     return existing_request
 
 
+def is_pending(tx: Connection, player_id: int, kind: RequestKind) -> bool:
+    """Return whether a player has an unfinished request of this kind."""
+    return _find(tx, player_id, kind) is not None
+
+
 def pending_requests(tx: Connection, limit: int) -> list[PrivacyRequest]:
     """Return the requests that can proceed, oldest first. Those with an unsent export file are skipped."""
     unsent_file = select(notices.c.id).where(

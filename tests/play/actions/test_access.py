@@ -137,7 +137,7 @@ async def test_a_banned_player_is_refused_every_action_except_privacy_requests(r
     await ban(runner, ADA)
     announced = []
 
-    for name in ACTIONS.keys() - {"privacy.request", "privacy.registered_at"}:
+    for name in ACTIONS.keys() - {"privacy.request", "privacy.registered_at", "privacy.is_being_deleted"}:
         with pytest.raises(Banned) as refused:
             await runner.run(ADA, ACTIONS[name])  # without arguments: the function must not be reached
         announced.append(refused.value.tell)

@@ -104,7 +104,7 @@ privacy =
 
     Download your data: <code>/privacy export</code>
     Delete your data: <code>/privacy forget</code>
-    Deleted data can remain in backups until newer ones replace them.
+    Deleted data can remain in backups until newer ones replace them. Messages I've already sent stay in their chats. If you've ever been banned, I keep your ID even after a deletion.
 privacy-ask =
     ⚠️ <b>Delete your data?</b>
     This deletes your name, settings, friends, streak and rankings, makes your past guesses anonymous, and ends any solo game in progress. It can't be undone.
@@ -114,6 +114,7 @@ privacy-button-export = Download my data
 privacy-button-forget = Delete my data
 privacy-button-keep = Keep my data
 privacy-kept = Nothing was deleted.
+privacy-kept-new = Your current data stays. I can't bring back anything you deleted earlier.
 privacy-forgotten = ✅ <b>Your data has been deleted.</b> If you come back, you'll start fresh, except that guesses you've used in an unfinished multiplayer game still count.
 privacy-exported = 🔏 Here's everything I store about you.
 privacy-exported-more = 🔏 Here's part { $part } of your data. More is on the way.

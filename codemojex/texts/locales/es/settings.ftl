@@ -104,7 +104,7 @@ privacy =
 
     Descarga tus datos: <code>/privacy export</code>
     Elimina tus datos: <code>/privacy forget</code>
-    Los datos eliminados pueden seguir en las copias de seguridad hasta que otras nuevas las reemplacen.
+    Los datos eliminados pueden seguir en las copias de seguridad hasta que otras nuevas las reemplacen. Los mensajes que ya envié se quedan en sus chats. Si alguna vez se te prohibió jugar, conservo tu ID aunque elimines tus datos.
 privacy-ask =
     ⚠️ <b>¿Eliminar tus datos?</b>
     Se eliminarán tu nombre, ajustes, amigos, racha y clasificaciones, tus intentos anteriores pasarán a ser anónimos y terminará tu partida individual en curso. No se puede deshacer.
@@ -114,6 +114,7 @@ privacy-button-export = Descargar mis datos
 privacy-button-forget = Eliminar datos
 privacy-button-keep = Conservarlos
 privacy-kept = No se eliminó nada.
+privacy-kept-new = Tus datos actuales se conservan. No puedo recuperar lo que eliminaste antes.
 privacy-forgotten = ✅ <b>Tus datos se eliminaron.</b> Si vuelves, empezarás de cero, aunque seguirán contando los intentos que usaste en una partida multijugador sin terminar.
 privacy-exported = 🔏 Aquí tienes todo lo que guardo sobre ti.
 privacy-exported-more = 🔏 Aquí tienes la parte { $part } de tus datos. Hay más en camino.

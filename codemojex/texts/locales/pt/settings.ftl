@@ -104,7 +104,7 @@ privacy =
 
     Baixar seus dados: <code>/privacy export</code>
     Apagar seus dados: <code>/privacy forget</code>
-    Os dados apagados podem continuar nos backups até que outros mais novos os substituam.
+    Os dados apagados podem continuar nos backups até que outros mais novos os substituam. As mensagens que já mandei continuam nas conversas. Se você já recebeu um banimento, guardo seu ID mesmo que apague seus dados.
 privacy-ask =
     ⚠️ <b>Apagar seus dados?</b>
     Isso apaga seu nome, ajustes, amigos, sequência e colocações no ranking, torna anônimos seus palpites antigos e encerra qualquer partida solo em andamento. Não dá para desfazer.
@@ -114,6 +114,7 @@ privacy-button-export = Baixar meus dados
 privacy-button-forget = Apagar dados
 privacy-button-keep = Manter dados
 privacy-kept = Nada foi apagado.
+privacy-kept-new = Seus dados atuais ficam guardados. Não consigo recuperar o que você apagou antes.
 privacy-forgotten = ✅ <b>Seus dados foram apagados.</b> Se voltar, você começa do zero. Só continuam contando os palpites já usados em uma partida com outras pessoas que ainda não acabou.
 privacy-exported = 🔏 Aqui está tudo o que eu guardo sobre você.
 privacy-exported-more = 🔏 Aqui está a parte { $part } dos seus dados. Já vem mais.
