@@ -13,6 +13,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
+from .support.error_reports import hide_variables_from_sentry
+
 if TYPE_CHECKING:
     from .results import Refused, Settlement, Verdict
 
@@ -38,6 +40,10 @@ def reason_of(error: BaseException) -> str:
 
 class EmqError(Picklable):
     """The base class of emq's exceptions."""
+
+    def __init__(self, *args: object) -> None:
+        super().__init__(*args)
+        hide_variables_from_sentry()
 
 
 class MalformedId(EmqError, ValueError):

@@ -37,9 +37,6 @@ _TRANSIENT_CODES = frozenset(
 )
 
 
-_REPR_BYTES = 60
-
-
 class _Word(Enum):
     """An enum that prints as its value."""
 
@@ -74,15 +71,6 @@ class Requeued(_Word):
     NOT_DEAD = "not dead"
 
 
-def brief(payload: bytes) -> str:
-    """Return the repr of a payload, truncated to 60 bytes."""
-    return (
-        repr(payload)
-        if len(payload) <= _REPR_BYTES
-        else f"{payload[:_REPR_BYTES]!r} and {len(payload) - _REPR_BYTES:,} more bytes"
-    )
-
-
 class Claim(NamedTuple):
     """A job that a worker has claimed under a lease.
 
@@ -102,7 +90,7 @@ class Claim(NamedTuple):
     uncounted: int = 0
 
     def __repr__(self) -> str:
-        return f"<Claim of {self.id}, token {self.token}: {brief(self.payload)}>"
+        return f"<Claim of {self.id}, token {self.token}: {len(self.payload):,} bytes>"
 
     @property
     def attempt(self) -> int:
@@ -260,7 +248,7 @@ class Result:
         self.value: bytes = body
 
     def __repr__(self) -> str:
-        return f"<Result {brief(self.value)}>"
+        return f"<Result of {len(self.value):,} bytes>"
 
 
 def _require_valid_delay(delay_ms: int | timedelta) -> int:

@@ -423,7 +423,7 @@ def console(
 ) -> None:
     """Serve a live dashboard of health, games, guesses and queues.
 
-    Access from another machine needs CONSOLE_TOKEN, or the token printed at startup.
+    Open the address that it prints, which carries a login token. To choose the token, set CONSOLE_TOKEN.
     """
     settings = load_admin_settings()
     from codemojex.cli.queue_access import require_own_queues

@@ -15,15 +15,21 @@ from types import UnionType
 from typing import Any, Union, get_args, get_origin
 
 from ..errors import MalformedArgument
+from ..support.error_reports import hide_variables_from_sentry
 from ..support.interrupts import reraise_if_interrupt
 from .conversions import Conversions, describe_change, equal
 from .details import details_of, mark_zones, restore
+from .mismatches import Mismatch, UnsupportedType, explain
 from .orm_rows import row_advice
-from .standard_types import JSON_TYPES, SCALAR_TYPES, Reader, UnsupportedType, dumps, reader
+from .standard_types import JSON_TYPES, SCALAR_TYPES, Reader, dumps, reader
 
 _CONSTANTS: dict[object, str] = {None: "null", True: "true", False: "false"}
 _find_surrogate = re.compile("[\ud800-\udfff]").search
 _find_offset = re.compile(r'T\d\d:\d\d:[\d.]+[+-][\d:]+"').search
+
+
+class _NoJsonForm(TypeError):
+    """A value has a type that JSON cannot hold. The message names that type."""
 
 
 class Codec:
@@ -121,11 +127,12 @@ class Codec:
                 return _CONSTANTS[value]
         try:
             return self._encode_and_check(value, details)
-        except TypeError as error:
+        except _NoJsonForm as error:
+            hide_variables_from_sentry()
             raise TypeError(f"{self._subject}: {error}") from None
         except Exception as error:  # includes errors from validators and from too deep nesting
             reraise_if_interrupt(error)
-            raise MalformedArgument(f"{self._subject}: {error}") from None
+            raise MalformedArgument(f"{self._subject}: {explain(error)}") from None
 
     def _encode_and_check(self, value: object, all_details: dict[str, Any] | None) -> str:
         text, details = _to_text(value if self._dump is None else self._dump(value)), None
@@ -137,33 +144,33 @@ class Codec:
         except Exception as error:
             reraise_if_interrupt(error)
             cure = f"pass a value of the annotated type, {formatannotation(self._annotation):.80}"
-            raise ValueError(f"{error}; {cure}, or change the annotation") from None
+            raise Mismatch(f"{explain(error)}; {cure}, or change the annotation") from None
         if (self._is_json and value == arrived) or equal(value, arrived, exact=self._parameter is not None):
             return text
         change = describe_change(value, arrived)
         if self._dump:  # a custom serializer can lose data in any way, as that of `SecretStr` does
-            raise ValueError(
+            raise Mismatch(
                 f"{change}; pass exactly the annotated types, make a union's members distinguishable, and leave "
                 "out what is secret, private, excluded or changed by a validator"
             )
         Conversions(is_argument=self._parameter is not None).check(value, arrived, self.reader)
         if self._strict:
-            raise ValueError(
-                f"{change}, and strict=True refuses conversions; pass exactly the annotated types"
-            )
+            raise Mismatch(f"{change}, and strict=True refuses conversions; pass exactly the annotated types")
         return text
 
 
 def _to_text(value: object) -> str:
     try:
         text = dumps(value)
+    except TypeError as error:
+        raise _NoJsonForm(str(error)) from None
     except RecursionError:
-        raise ValueError("it is nested too deeply; flatten it") from None
+        raise Mismatch("it is nested too deeply; flatten it") from None
     except ValueError as error:
         problem = str(error).partition(":")[0]  # the rest quotes a number
-        raise ValueError(f"JSON cannot hold it ({problem}); pass it as text, annotated as str") from None
+        raise Mismatch(f"JSON cannot hold it ({problem}); pass it as text, annotated as str") from None
     if not text.isascii() and _find_surrogate(text):
-        raise ValueError("its text has a lone surrogate, which is not valid Unicode; pass it as bytes")
+        raise Mismatch("its text has a lone surrogate, which is not valid Unicode; pass it as bytes")
     return text
 
 

@@ -16,6 +16,7 @@ from typing import Any, cast
 from uuid import UUID
 
 from .details import details_of, is_model, mark_zones
+from .mismatches import Mismatch, explain
 from .standard_types import ANY_READER, KEYS, DecodedSequence, Reader, dumps, to_json
 
 REPEATED_FIELD = "a form has several values for one field, and only one would arrive; pass dict(form.lists())"
@@ -118,9 +119,9 @@ class Conversions:
         change = describe_change(sent, arrived)
         is_json = isinstance(sent, list | dict) or (isinstance(sent, tuple) and not self.is_argument)
         if reader is ANY_READER and not is_json:
-            raise ValueError(f"{change}; annotate its type, or convert it to a JSON type first")
+            raise Mismatch(f"{change}; annotate its type, or convert it to a JSON type first")
         if isinstance(sent, Enum) and (isinstance(arrived, Enum) or isinstance(sent, reader.enums)):
-            raise ValueError(
+            raise Mismatch(
                 f"{change}, because both have the same JSON form; pass a member of the annotated enum, or annotate it "
                 f"as {type(sent).__name__} alone, with members whose JSON forms differ"
             )
@@ -129,10 +130,10 @@ class Conversions:
         if isinstance(arrived, Enum):
             return
         if isinstance(sent, bytes) != isinstance(arrived, bytes):
-            raise ValueError(f"{change}, through base64; encode or decode it to match the annotation")
+            raise Mismatch(f"{change}, through base64; encode or decode it to match the annotation")
         if is_dataclass(sent) and is_dataclass(arrived):
             if not _is_same_class(sent, arrived):
-                raise ValueError(f"{change}; pass exactly the annotated class, or change the annotation")
+                raise Mismatch(f"{change}; pass exactly the annotated class, or change the annotation")
             self._check_fields(sent, arrived, reader)
         elif isinstance(sent, dict) or is_dataclass(sent):
             self._check_members(sent, arrived, reader)
@@ -142,52 +143,52 @@ class Conversions:
                 is_ordered = isinstance(arrived, list | tuple)
                 self.check(item, arrived[index] if is_ordered else _round_trip(item, part), part)
         elif isinstance(sent, time) and sent.tzinfo and sent.utcoffset() is None:
-            raise ValueError(
+            raise Mismatch(
                 "a time would arrive without its zone; pass a datetime, or the zone's name beside it"
             )
         elif isinstance(sent, type(arrived)) and not equal(sent, arrived):
-            raise ValueError(f"{change}, because its JSON form is less precise; pass it as text")
+            raise Mismatch(f"{change}, because its JSON form is less precise; pass it as text")
 
     def _check_members(self, sent: Any, arrived: Any, reader: Reader) -> None:
         sent = sent if isinstance(sent, dict) else to_json(sent)
         if has_repeated_field(sent):
-            raise ValueError(f"{REPEATED_FIELD}, and annotate it as dict[str, list[str]]")
+            raise Mismatch(f"{REPEATED_FIELD}, and annotate it as dict[str, list[str]]")
         if not isinstance(
             arrived, dict
         ):  # the sender has not run the constructor, which may therefore change fields
             arrived = {name: _round_trip(value, reader.part(name)) for name, value in sent.items()}
         if len(sent) != len(arrived):
-            raise ValueError("two keys of a dict are the same in JSON, such as 1 and '1'; use str keys")
+            raise Mismatch("two keys of a dict are the same in JSON, such as 1 and '1'; use str keys")
         for (key, value), (name, arrived_value) in zip(sent.items(), arrived.items(), strict=True):
             if reader.part(KEYS) is ANY_READER and not isinstance(key, str):
-                raise ValueError(f"a key of type {type(key).__name__} would arrive as str; use str keys")
+                raise Mismatch(f"a key of type {type(key).__name__} would arrive as str; use str keys")
             self.check(value, arrived_value, reader.part(name))
 
     def _check_fields(self, sent: Any, arrived: Any, reader: Reader) -> None:
         for name in _other_attributes(sent) if self.is_argument else ():
             if not equal(getattr(sent, name), getattr(arrived, name, None)):
-                raise ValueError(f"{type(sent).__name__}.{name} would not arrive; declare it as a field")
+                raise Mismatch(f"{type(sent).__name__}.{name} would not arrive; declare it as a field")
         for field in fields(sent):
             name, subject = field.name, f"{type(sent).__name__}.{field.name}"
             sent_value, arrived_value = getattr(sent, name, None), getattr(arrived, name, None)
             if not (field.init or field.compare) or equal(sent_value, arrived_value):
                 continue
             if not field.init:
-                raise ValueError(
+                raise Mismatch(
                     f"{subject} would arrive with another value, because a field with init=False is not sent; "
                     "remove init=False, or add compare=False if its value does not matter"
                 )
             # Compare JSON forms too, because the constructor may set the fields of its parts that are not sent.
             given = _round_trip(sent_value, reader.part(name))
             if not equal(given, arrived_value) and dumps(given) != dumps(arrived_value):
-                raise ValueError(
+                raise Mismatch(
                     f"{subject} would arrive with another value, because __post_init__ and validators run again; "
                     "make them safe to repeat"
                 )
             try:
                 self.check(sent_value, arrived_value, reader.part(name))
             except ValueError as error:
-                raise ValueError(f"in {subject}, {error}") from None
+                raise Mismatch(f"in {subject}, {explain(error)}") from None
 
 
 def _round_trip(value: object, part: Reader) -> object:

@@ -7,9 +7,9 @@ import json
 from collections.abc import Collection, Coroutine, Iterable
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar
 
-from ..queue.dead_letter_log import task_name
+from ..queue.dead_letter_log import describe_job, task_name
 from ..queue.jobs import Queue
-from ..results import Children, brief
+from ..results import Children
 from ..support.trace_context import without_envelope
 from .lease import Lease
 
@@ -186,7 +186,9 @@ class HeldJob(NamedTuple):
         ]
 
     def __repr__(self) -> str:
-        return f"<HeldJob {self.id}, attempt {self.attempt} of {self.max_attempts}: {brief(self.payload)}>"
+        return (
+            f"<HeldJob {describe_job(self.id, self.payload)}, attempt {self.attempt} of {self.max_attempts}>"
+        )
 
 
 def _child_ids(payload: bytes, name: str, all_ids: Collection[str]) -> Iterable[str]:

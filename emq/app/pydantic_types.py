@@ -2,20 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import contextlib
+from collections.abc import Callable, Iterator
 from functools import cached_property, partial
 from itertools import dropwhile
 from types import GenericAlias
-from typing import Annotated, Any
+from typing import Annotated, Any, cast
 
 from pydantic import AliasChoices, AliasPath, ConfigDict, PydanticUserError, TypeAdapter, ValidationError
-from pydantic_core import ArgsKwargs, to_json
+from pydantic_core import ArgsKwargs, ErrorDetails, PydanticKnownError, PydanticSerializationError, to_json
 
 from ..support.interrupts import reraise_if_interrupt
 from .conversions import equal
-from .standard_types import UnsupportedType
+from .mismatches import Mismatch, UnsupportedType, explain
 
 _CONFIG = ConfigDict(ser_json_bytes="base64", val_json_bytes="base64")  # as in `standard_types`
+
+_QUOTING_CONTEXT = frozenset(["error", "tag", "encoding_error", "attribute", "tz_actual"])
+"""The parts of pydantic's messages that come from the input, or from the application's validators."""
 
 
 class PydanticType:
@@ -36,15 +40,20 @@ class PydanticType:
 
     def dump(self, value: object) -> object:
         """Return the JSON-compatible form of ``value``, or raise ``ValueError``."""
-        # Warnings are off because the caller reads every value back and compares it.
-        return self._adapter.dump_python(
-            (value,), mode="json", by_alias=False, round_trip=True, warnings=False
-        )[0]
+        try:
+            # Warnings are off because the caller reads every value back and compares it.
+            return self._adapter.dump_python(
+                (value,), mode="json", by_alias=False, round_trip=True, warnings=False
+            )[0]
+        except PydanticSerializationError as error:
+            reason = explain(error.__cause__) if error.__cause__ else "annotate the exact type of each part"
+            raise Mismatch(f"pydantic cannot serialize it: {reason}") from None
 
     def read(self, json_value: object) -> Any:
         """Return the validated value of parsed JSON, or raise ``ValueError``."""
         # Strict models accept dates, UUIDs and tuples in their JSON form only when they parse the text themselves.
-        return _call(self._adapter.validate_json, to_json([json_value]), by_alias=False, by_name=True)[0]
+        adapter, text = self._adapter, to_json([json_value])
+        return _call(adapter, adapter.validate_json, text, by_alias=False, by_name=True)[0]
 
 
 def validator_of(annotation: Any) -> Callable[[object], object]:
@@ -57,26 +66,54 @@ def validator_of(annotation: Any) -> Callable[[object], object]:
         adapter = TypeAdapter(Annotated[Any, *annotation.__metadata__])
 
     def validate(value: object) -> object:
-        _call(adapter.validate_python, value)
+        _call(adapter, adapter.validate_python, value)
         return value
 
     return validate
 
 
-def _call(validate: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
-    """Call one of pydantic's validators, and replace its error with one that does not quote the input."""
+def _call(owner: Any, validate: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+    """Call a validator of an adapter or a dataclass, and replace its error with one that does not quote the input."""
     try:
         return validate(*args, **kwargs)
+    except PydanticUserError as error:
+        raise UnsupportedType(f"pydantic says: {error.message.partition('. ')[0]}") from None
     except ValidationError as error:
         first_error = error.errors(include_url=False, include_input=False)[0]
-        field = ".".join(map(str, dropwhile(lambda step: step == 0, first_error["loc"])))
-        raise ValueError(f"{field}: {first_error['msg']}" if field else first_error["msg"]) from None
+    # The location also has the keys of dicts, which are data. Only the words of the schema are safe to show.
+    schema = owner.core_schema if isinstance(owner, TypeAdapter) else owner.__pydantic_core_schema__
+    declared = set(_words_of(schema))
+    steps = dropwhile(lambda step: step == 0, first_error["loc"])
+    field = ".".join(str(step) if step in declared else "*" for step in steps)
+    raise Mismatch(f"{field}: {_message_of(first_error)}" if field else _message_of(first_error))
+
+
+def _words_of(schema: object) -> Iterator[str]:
+    """Yield every string in a schema, which includes its fields, aliases and tags, and the names of its classes."""
+    if isinstance(schema, str | type):
+        yield schema if isinstance(schema, str) else schema.__name__
+    elif isinstance(schema, dict | list | tuple):
+        for part in schema.items() if isinstance(schema, dict) else schema:
+            yield from _words_of(part)
+
+
+def _message_of(error: ErrorDetails) -> str:
+    """Return pydantic's standard message for an error, unless that would quote the input."""
+    context = error.get("ctx", {})
+    if isinstance(raised := context.get("error"), BaseException):
+        return explain(raised)
+    if _QUOTING_CONTEXT.isdisjoint(context):
+        with contextlib.suppress(KeyError, TypeError):  # a validator has raised an error of its own type
+            return PydanticKnownError(cast("Any", error["type"]), context or None).message()
+    return f"Input is invalid ({error['type']})"
 
 
 def constructor_of(kind: Any) -> Callable[..., object]:
     """Return a function that builds a pydantic dataclass from its fields, passed by name."""
     constructor = _ConstructorByName(kind)
-    return partial(_call, kind if kind.__pydantic_complete__ and not constructor.aliases else constructor)
+    return partial(
+        _call, kind, kind if kind.__pydantic_complete__ and not constructor.aliases else constructor
+    )
 
 
 class _ConstructorByName:

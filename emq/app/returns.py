@@ -10,10 +10,11 @@ from collections.abc import Callable
 from typing import Any, get_args, get_origin
 
 from ..errors import ResultError
-from ..results import DONE, Again, Dead, Done, Later, Result, brief, shortened
+from ..results import DONE, Again, Dead, Done, Later, Result, shortened
 from ..support.signatures import signature
 from .annotations import resolve
 from .codec import Codec
+from .mismatches import explain
 
 _OUTCOME_TYPES = (Result, Again, Later, Dead, Done)
 _REFUSED_PREFIX = b"emq: result refused: "  # cannot be mistaken for JSON, which never begins like this
@@ -87,6 +88,5 @@ class Returns:
         except Exception as error:
             if self._allows_raw_result:
                 return Result(stored_result)
-            raise ResultError(
-                f"{self._subject} cannot be decoded from {brief(stored_result)}: {error}"
-            ) from error
+            problem = "it is not JSON" if isinstance(error, json.JSONDecodeError) else explain(error)
+            raise ResultError(f"{self._subject} cannot be decoded: {problem}") from None

@@ -17,9 +17,10 @@ from functools import cache, partial
 from pathlib import Path, PurePath
 from typing import Any, NamedTuple, get_args, get_origin, get_type_hints
 from uuid import UUID
-from zoneinfo import ZoneInfo
+from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from ..support.interrupts import reraise_if_interrupt
+from .mismatches import Mismatch, UnsupportedType, explain
 from .orm_rows import row_advice
 
 JSON_TYPES = (str, int, float, bool, type(None), list, dict)
@@ -27,10 +28,6 @@ SCALAR_TYPES: frozenset[type] = frozenset([str, int, float, bool, type(None)])
 
 KEYS = None
 """Pass this to `Reader.part` to get the reader for a dict's keys."""
-
-
-class UnsupportedType(Exception):
-    """This module has no JSON form for an annotation."""
 
 
 class Reader(NamedTuple):
@@ -54,16 +51,21 @@ class Reader(NamedTuple):
         """Return the converted value. A mismatch can raise any exception, because dataclasses may validate."""
         if type(json_value) not in self.json_types:
             kinds = " or ".join(kind.__name__ for kind in JSON_TYPES if kind in self.json_types)
-            raise ValueError(f"its JSON form must be {kinds}, not {type(json_value).__name__}")
+            raise Mismatch(f"its JSON form must be {kinds}, not {type(json_value).__name__}")
         return self.read(json_value)
 
 
 @dataclass(frozen=True, slots=True)
 class Parameters:
-    """Decodes the named arguments of a function call, or the fields of a dataclass or TypedDict."""
+    """Decodes the named arguments of a function call, or the fields of a dataclass or TypedDict.
+
+    Attributes:
+        is_record: whether the names are the keys of a value. An unexpected one may be data, so it is not quoted.
+    """
 
     readers: Mapping[str, Reader]
     required: frozenset[str]
+    is_record: bool = False
 
     def read(self, json_object: Mapping[str, object]) -> dict[str, Any]:
         """Convert a parsed JSON object.
@@ -74,16 +76,18 @@ class Parameters:
         readers, values = self.readers, {}
         for name, value in json_object.items():
             if name not in readers:
-                raise ValueError(f"{name!r:.60} is unexpected")
+                if self.is_record:
+                    raise Mismatch(f"it has a key that is not one of its fields ({', '.join(readers):.200})")
+                raise Mismatch(f"{name!r:.60} is unexpected")
             json_types, read, _, _, _ = readers[name]
             try:
                 # This runs for every argument of every job, so skip `Reader.__call__` unless the type is wrong.
                 values[name] = read(value) if type(value) in json_types else readers[name](value)
             except Exception as error:
                 reraise_if_interrupt(error)
-                raise ValueError(f"{name!r}: {error}") from error
+                raise Mismatch(f"{name!r}: {explain(error)}") from None
         if len(values) < len(readers) and (missing := self.required - values.keys()):
-            raise ValueError(f"{min(missing)!r} is missing")
+            raise Mismatch(f"{min(missing)!r} is missing")
         return values
 
 
@@ -106,7 +110,10 @@ class ZonedText:
 
 def in_zone(value: datetime, zone: str) -> datetime:
     """Return the same instant in a named zone. A local time that a clock change skips stays as it was written."""
-    local = value.replace(tzinfo=ZoneInfo(zone))
+    try:
+        local = value.replace(tzinfo=ZoneInfo(zone))
+    except ZoneInfoNotFoundError:
+        raise Mismatch(f"this system lacks the time zone {zone!r:.60}; install or upgrade tzdata") from None
     readings = (each for each in (local, local.replace(fold=1)) if each.utcoffset() == value.utcoffset())
     return next(readings, None) or value.astimezone(local.tzinfo)
 
@@ -142,7 +149,7 @@ def _text_reader(name: str, parse: Callable[[str], object], *other_types: type) 
         try:
             return text.value if type(text) is ZonedText else parse(text)
         except (ValueError, ArithmeticError):  # these errors may quote the text
-            raise ValueError(f"must be valid as {name}") from None
+            raise Mismatch(f"must be valid as {name}") from None
 
     return Reader([str, *other_types], read)
 
@@ -264,7 +271,7 @@ def _record_reader(kind: Any, scope: _Scope) -> Reader:
             }
             required_names |= {name for name in qualifiers if qualifiers[name] is typing.Required}
         readers: dict[str, Reader] = {}
-        records[kind] = Parameters(readers, frozenset(required_names))
+        records[kind] = Parameters(readers, frozenset(required_names), is_record=True)
         readers.update({name: _reader(hint, scope) for name, hint in hints.items()})
     parameters, construct = records[kind], scope.constructor_of(kind)
     return Reader(
@@ -323,7 +330,7 @@ def _choice_reader(annotation: Any) -> Reader:
             with contextlib.suppress(ValueError):
                 if isinstance(flags := annotation(json_value), Flag) and flags.value == json_value:
                     return flags
-        raise ValueError(f"must be one of {', '.join(map(repr, values)):.200}")
+        raise Mismatch(f"must be one of {', '.join(map(repr, values)):.200}")
 
     # The types of the values decide whether a union is ambiguous. Stored payloads depend on that, because an ambiguous
     # union goes to pydantic, whose format differs.
@@ -351,7 +358,7 @@ def _is_json_of(value: Any, json_value: Any) -> bool:
 def _tuple_reader(item_readers: list[Reader]) -> Reader:
     def read(json_array: list[object]) -> tuple[Any, ...]:
         if len(json_array) != len(item_readers):
-            raise ValueError(f"must have {len(item_readers)} items, not {len(json_array)}")
+            raise Mismatch(f"must have {len(item_readers)} items, not {len(json_array)}")
         return tuple(item_reader(value) for item_reader, value in zip(item_readers, json_array, strict=True))
 
     return Reader([list], read, item_readers.__getitem__)

@@ -21,7 +21,7 @@ from ..errors import EmqError, LeaseLost
 from ..results import Again, Dead, Later, Result, described
 from ..worker.fates import Fate, fate_of
 from ..worker.integrations.django_state import with_own_state
-from ..worker.running.interruptions import was_interrupted
+from ..worker.interruptions import was_interrupted
 from ..worker.slots import start_with
 from ..worker.tasks.handler import cannot_run
 from ..worker.tasks.runner import Runner

@@ -71,7 +71,7 @@ def _id_token_pair(job: Any) -> tuple[str, int]:
         return (job.id, job.token) if hasattr(job, "token") else tuple(job)
     except TypeError as error:
         raise MalformedArgument(
-            f"each item must be a claim or a (job id, fencing token) pair, not {job!r:.80}"
+            f"each item must be a claim or a (job id, fencing token) pair, not {type(job).__name__}"
         ) from error
 
 

@@ -139,7 +139,10 @@ def raise_if_refused(id: str, verdict: Verdict) -> Admission:
 
 def item_shape_error(item: object, shape: str) -> MalformedArgument:
     """Return the error for a batch item of the wrong shape."""
-    return MalformedArgument(f"an item to enqueue must be {shape}, not {item!r:.80}; nothing was sent")
+    size = f" of length {len(item)}" if isinstance(item, tuple | list) else ""  # its content may be a payload
+    return MalformedArgument(
+        f"an item to enqueue must be {shape}, not {type(item).__name__}{size}; nothing was sent"
+    )
 
 
 def refuse_invalid_ids(ids: Sequence[str]) -> list[Verdict | None]:

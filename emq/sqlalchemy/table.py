@@ -174,8 +174,9 @@ def explaining(table: sa.Table, engine: sa.Engine) -> Iterator[None]:
     """Replace the database's error about a missing table with one that says how to create the table."""
     try:
         yield
-    except sa.exc.DBAPIError as error:
-        if not is_missing_table(error.orig):
+    except sa.exc.StatementError as error:
+        error.hide_parameters = True  # they include the jobs' arguments
+        if not (isinstance(error, sa.exc.DBAPIError) and is_missing_table(error.orig)):
             raise
         raise OutboxError(
             f"the table {table.fullname} does not exist in {display(engine)}. If that is the right database, create "

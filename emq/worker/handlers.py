@@ -31,8 +31,8 @@ from ..support.escaping import sanitize_record
 from ..support.signatures import accepts
 from .fates import Fate, fate_of
 from .integrations.flask_contexts import in_own_context
+from .interruptions import Interrupted, was_interrupted
 from .options import Middleware
-from .running.interruptions import Interrupted, was_interrupted
 
 log: logging.Logger = logging.getLogger("emq.worker")
 log.addFilter(sanitize_record)  # a handler's error often quotes its payload

@@ -80,7 +80,6 @@ def test_probes_use_real_ports_and_paths():
 
 
 def test_deployed_console_requires_a_token():
-    # The console listens beyond loopback, which makes it require a token.
     (container,) = [each for each in CONTAINERS if each["name"] == "console"]
     token, *_ = container["env"]
     (service,) = [each for each in RESOURCES if each["kind"] == "Service"]

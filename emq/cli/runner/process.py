@@ -22,9 +22,9 @@ from ...results import described
 from ...support.background import start_task
 from ...support.output import escape_unencodable, outlive_terminal, print_promptly
 from ...sync.direct import one_line_per_producer
+from ...worker import interruptions
 from ...worker.integrations.django_caches import warn_of_shared_caches
 from ...worker.options import WorkerOptions
-from ...worker.running import interruptions
 from ...worker.running.finishing import Finishing
 from ...worker.slots import has_busy_threads
 from ...worker.worker import Worker

@@ -15,8 +15,8 @@ from typing import NoReturn
 
 from ...support.background import call_on
 from ...support.signals import Handler, hangup_would_kill, killing_handler
+from ...worker.interruptions import note_stop_signal
 from ...worker.running.finishing import POLL_INTERVAL_S
-from ...worker.running.interruptions import note_stop_signal
 
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
 

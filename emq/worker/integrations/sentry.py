@@ -13,9 +13,10 @@ from ...app.job import HeldJob
 from ...errors import LeaseLost
 from ...queue.dead_letter_log import task_name
 from ...results import Again
+from ...support.error_reports import hide_variables_from_sentry
 from ..fates import Fate, fate_of
+from ..interruptions import was_interrupted
 from ..options import Middleware
-from ..running.interruptions import was_interrupted
 
 IS_REPORTED = "emq_is_reported"
 """The attribute that marks another library's log record as being about a dead letter, which has its event already."""
@@ -28,6 +29,7 @@ def middleware() -> list[Middleware]:
     """Return the middleware that a worker needs: none, unless sentry-sdk 2 or later has been imported."""
     if not hasattr(sys.modules.get("sentry_sdk"), "isolation_scope"):
         return []
+    hide_variables_from_sentry()
     _watch_dead_letters()
     return [_report_errors]
 

@@ -26,6 +26,7 @@ from ..claiming.prefetch import CLAIM_BATCH_SIZE, Prefetch
 from ..claiming.starter import Starter
 from ..claiming.triage import must_run_alone, triage
 from ..handlers import Outcomes, describe_jobs, format_task_stack
+from ..interruptions import Interrupted
 from ..leasing.lease_keeper import LeaseKeeper
 from ..options import WorkerOptions
 from ..policy import Admitted, Policies
@@ -33,7 +34,6 @@ from ..settling.completer import Completer
 from ..settling.endings import Ending, Postponed, Release
 from ..settling.settler import Overdue, Settler
 from ..slots import Slot, SlotPool
-from .interruptions import Interrupted
 from .tally import Tally
 
 CANCEL_TIMEOUT_S = 1.0

@@ -20,7 +20,7 @@ from emq.support import output
 from emq.support.output import outlive_terminal
 from emq.support.signals import hangup_would_kill
 from emq.testing import held_job
-from emq.worker.running import interruptions
+from emq.worker import interruptions
 from tests.emq.control.work_command import WITHIN_S, Running, Work
 
 TASKS = """

@@ -14,6 +14,7 @@ from emq.ids import Minter, process_minter
 from emq.keys import Keyspace
 from emq.queue.views import dead_letter
 from emq.scripts import script
+from emq.testing import held_job
 from emq.worker.leasing.lease_keeper import LeaseKeeper
 
 ID = "JOB0KHTOWnGLuA"
@@ -51,8 +52,10 @@ def test_sync_producer_reprs_name_the_queue_and_server_without_the_password() ->
 
 
 def test_value_reprs_are_short_and_informative() -> None:
-    assert repr(emq.Claim(ID, b"a letter", 2)) == f"<Claim of {ID}, token 2: b'a letter'>"
-    assert repr(emq.Claim(ID, b"x" * 1_000_060, 2)).endswith("xxx' and 1,000,000 more bytes>")
+    assert repr(emq.Claim(ID, b"a letter", 2)) == f"<Claim of {ID}, token 2: 8 bytes>"
+    assert repr(emq.Result("x" * 1_000)) == "<Result of 1,000 bytes>"
+    job = held_job('{"task":"send","arguments":{"token":"hunter2"}}', id=ID, max_attempts=3)
+    assert repr(job) == f"<HeldJob {ID} (task send), attempt 1 of 3>"
     assert repr(Minter(7)) == "<Minter on node 7>"
     assert repr(Keyspace("mail")) == "<Keyspace emq:{mail}:*>"
     assert repr(full_jitter(doubling(first_ms=1, cap_ms=9))) == "full_jitter(doubling(first_ms=1, cap_ms=9))"

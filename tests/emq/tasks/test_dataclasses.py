@@ -134,7 +134,7 @@ def test_an_aliased_value_whose_validator_crashes_the_second_time_is_refused():
     class Filter:
         tag_names: Annotated[list[str], pydantic.BeforeValidator(lambda text: text.split())] = ()
 
-    with pytest.raises(MalformedArgument, match="split"):
+    with pytest.raises(MalformedArgument, match="raised AttributeError"):
         echo(Filter).payload(Filter(tagNames="a b"))
 
 
@@ -158,7 +158,7 @@ def test_a_job_whose_aliased_value_fails_validation_only_in_the_worker_does_not_
     erase.enqueue(Erase(userId=7, dryRun=True))
     users.clear()
 
-    with pytest.raises(emq.Died, match="no such user"):
+    with pytest.raises(emq.Died, match="user_id: require_user raised ValueError"):
         emq_worker(app, raise_errors=True)
     assert not ran
 

@@ -283,7 +283,7 @@ def test_payload_of_version_0_1_0_still_decodes() -> None:
         (list[int], ["a"], "must be int, not str"),
         (tuple[int, str], [1], "must have 2 items, not 1"),
         (Page, {"text": "a"}, "'at' is missing"),
-        (Page, {"text": "a", "at": NOW.isoformat(), "colour": 1}, "'colour' is unexpected"),
+        (Page, {"text": "a", "at": NOW.isoformat(), "colour": 1}, "not one of its fields"),
         (Page, {"text": "a", "at": 5}, "'at': its JSON form must be str, not int"),
         (Line, {"sku": "a"}, "price: Field required"),
     ],

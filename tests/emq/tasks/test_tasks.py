@@ -198,7 +198,7 @@ async def test_unstorable_result_completes_the_job_but_raises_when_it_is_read(
 
 
 def test_a_missing_result_is_not_mistaken_for_a_value() -> None:
-    with pytest.raises(ResultError, match="cannot be decoded from b''"):
+    with pytest.raises(ResultError, match="cannot be decoded: it is not JSON"):
         send_letter.decode_result(b"")
 
 

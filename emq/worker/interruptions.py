@@ -12,10 +12,10 @@ import time
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from ...app.job import HeldJob
-from ...results import Again, Dead, Later
-from ...support.output import output_closed_at
-from ..fates import Fate, fate_of
+from ..app.job import HeldJob
+from ..results import Again, Dead, Later
+from ..support.output import output_closed_at
+from .fates import Fate, fate_of
 
 SIGNAL_DELAY_S = 5.0
 """How long after the output has closed its signal may still be on its way, through a shell or a supervisor."""
