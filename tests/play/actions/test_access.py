@@ -144,7 +144,7 @@ async def test_a_banned_player_is_refused_every_action_except_privacy_requests(r
     await runner.run(ADA, privacy.request, RequestKind.EXPORT)
 
     assert {"guesses.submit", "miniapp.guesses.submit"} <= ACTIONS.keys()
-    assert announced == [True] + [False] * (len(ACTIONS) - 3)
+    assert announced == [True] + [False] * (len(ACTIONS) - 4)
     assert [row.player_id for row in await rows(runner.store, schema.requests)] == [ADA.id]
 
 
