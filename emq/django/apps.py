@@ -3,8 +3,10 @@
 import sys
 
 from django.apps import AppConfig
+from django.db import connections
 
 from ..support.signals import let_sigterm_kill
+from .sqlite import default_to_immediate_transactions
 
 # Django imports the project's models before it loads a command, so the command itself would do this too late.
 if sys.argv[1:2] == ["emq_worker"]:
@@ -18,5 +20,7 @@ class EmqConfig(AppConfig):  # type: ignore[misc]
     label = "emq"
 
     def ready(self) -> None:
-        """Load the Tasks framework, which registers the backends' system checks, and isolate the project's tests."""
+        """Register the backends' system checks, isolate the project's tests, and prepare SQLite for a worker."""
         from . import framework, isolation  # noqa: F401
+
+        default_to_immediate_transactions(connections.settings.values())

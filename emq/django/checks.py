@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+import contextlib
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from django.apps import apps
@@ -11,15 +12,14 @@ from django.core import checks
 
 from ..connection.urls import parse_url
 from ..durations import to_ms
-from ..errors import EmqError
+from ..errors import EmqError, MalformedUrl
 from ..support.digits import read_number
+from ..worker.integrations import django_caches
 from .calls import check_queue_name
 from .framework import task_backends
 from .outbox.store import APP_NAME
 
 OPTIONS = ("URL", "DB", "TEST_URL", "RESULT_TTL", "OUTBOX")
-
-_SQLITE_ENGINES = ("django.db.backends.sqlite3", "django.contrib.gis.db.backends.spatialite")
 
 
 def check_backend(backend: Any) -> Iterator[Any]:
@@ -44,6 +44,9 @@ def check_backend(backend: Any) -> Iterator[Any]:
             validate(value)
         except EmqError as error:
             yield checks.Error(str(error), obj=setting, id=id)
+    with contextlib.suppress(MalformedUrl):  # it has been reported above
+        if problem := django_caches.describe_shared_cache(backend.url):
+            yield checks.Error(problem, hint=django_caches.REMEDY, obj=setting, id=django_caches.CHECK_ID)
     if backend.outbox is not None:
         yield from _check_outbox(backend, setting)
     if not apps.is_installed("emq.django"):
@@ -53,34 +56,6 @@ def check_backend(backend: Any) -> Iterator[Any]:
             obj=setting,
             id="emq.W001",
         )
-    for alias, database in settings.DATABASES.items():
-        yield from _check_database(database, f"DATABASES[{alias!r}]")
-
-
-def _check_database(database: Mapping[str, Any], setting: str) -> Iterator[Any]:
-    options = database.get("OPTIONS", {})
-    if options.get("pool") and not database.get("CONN_HEALTH_CHECKS"):
-        yield checks.Warning(
-            "After a database restart, each dropped connection in the pool fails one task.",
-            hint="Set CONN_HEALTH_CHECKS to True.",
-            obj=setting,
-            id="emq.W002",
-        )
-    # SQLite lets a transaction wait for the write lock only if it has not read yet.
-    locks_first = str(options.get("transaction_mode")).upper() in ("IMMEDIATE", "EXCLUSIVE")
-    if _is_writable_sqlite_file(database) and not locks_first:
-        yield checks.Warning(
-            'While a worker writes to SQLite, requests can fail with "database is locked", and so can tasks.',
-            hint='Add "transaction_mode": "IMMEDIATE" to the OPTIONS of this database.',
-            obj=setting,
-            id="emq.W003",
-        )
-
-
-def _is_writable_sqlite_file(database: Mapping[str, Any]) -> bool:
-    name = str(database.get("NAME"))
-    is_exempt = any(mark in name for mark in (":memory:", "mode=memory", "mode=ro", "immutable=1"))
-    return database.get("ENGINE") in _SQLITE_ENGINES and not is_exempt
 
 
 def _check_outbox(backend: Any, setting: str) -> Iterator[Any]:

@@ -170,22 +170,30 @@ cache.clear()
 """
 
 
-@pytest.mark.parametrize("follows_guide", [True, False])
-def test_django_jobs_survive_a_cleared_cache_or_the_worker_warns(shop: Shell, follows_guide: bool) -> None:
+def test_django_jobs_survive_a_cleared_cache(shop: Shell) -> None:
     with (shop.folder / "shop/settings.py").open("a") as settings:
-        settings.write(CACHE_SETTINGS + ("" if follows_guide else 'del TASKS["default"]["OPTIONS"]["DB"]'))
+        settings.write(CACHE_SETTINGS)
     shop.run("manage.py", "check", "--fail-level", "DEBUG")
     shop.run("manage.py", "migrate")
     shop.run("manage.py", "shell", "-c", ENQUEUE_AND_CLEAR)
 
-    command = [sys.executable, "manage.py", "emq_worker", "--until-empty"]
-    worker = subprocess.run(
-        command, cwd=shop.folder, env=shop.env, capture_output=True, text=True, check=True
-    )
+    assert "Subject: Nightly report" in shop.run("manage.py", "emq_worker", "--until-empty")
 
-    assert ("Nightly report" in worker.stdout) == follows_guide
-    assert worker.stderr.count("cache.clear()") == (not follows_guide)
-    assert worker.stderr.upper().count("WARNING") == (not follows_guide), worker.stderr
+
+def test_django_refuses_a_cache_in_the_queues_database_until_the_check_is_silenced(shop: Shell) -> None:
+    with (shop.folder / "shop/settings.py").open("a") as settings:
+        settings.write(CACHE_SETTINGS + 'del TASKS["default"]["OPTIONS"]["DB"]\n')
+
+    for words in (["check"], ["emq_worker"], ["emq_worker", "--skip-checks"]):
+        command = [sys.executable, "manage.py", *words]
+        done = subprocess.run(
+            command, cwd=shop.folder, env=shop.env, capture_output=True, text=True, timeout=100
+        )
+        assert (done.returncode, "add 'emq.E009' to SILENCED" in done.stderr) == (1, True), done.stderr
+
+    with (shop.folder / "shop/settings.py").open("a") as settings:
+        settings.write('SILENCED_SYSTEM_CHECKS = ["emq.E009"]')
+    shop.run("manage.py", "emq_worker", "--until-empty")
 
 
 def test_django_enqueues_on_commit_under_each_gunicorn_worker_class(shop: Shell) -> None:

@@ -23,7 +23,7 @@ from ...support.background import start_task
 from ...support.output import escape_unencodable, outlive_terminal, print_promptly
 from ...sync.direct import one_line_per_producer
 from ...worker import interruptions
-from ...worker.integrations.django_caches import warn_of_shared_caches
+from ...worker.integrations.django_caches import refuse_shared_cache
 from ...worker.options import WorkerOptions
 from ...worker.running.finishing import Finishing
 from ...worker.slots import has_busy_threads
@@ -64,7 +64,6 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
     start_worker_logging(config.log_level, supervised=config.supervised)
     check_batch_flag(config, handler)
     config = apply_workload(config, Workload.of(handler), has_url_variable)
-    warn_of_shared_caches(config.url)
     Workload.of(handler).log_setup()
     if config.shows_jobs and not (jobs_log := logging.getLogger("emq.jobs")).level:
         jobs_log.setLevel(logging.DEBUG)
@@ -167,6 +166,7 @@ async def _serve(
         contextlib.AsyncExitStack() as ports,
     ):
         await check_queues(config, workload, conn)
+        await refuse_shared_cache(conn.queue(config.queues[0]))
         group = WorkerGroup([conn.queue(name) for name in config.queues], make_worker)
         retirement = Retirement(config, group, report, stop)
         await ports.enter_async_context(_metrics_server(config.metrics, read_metrics))

@@ -13,7 +13,3 @@ else:
 INSTALLED_APPS = ["django.contrib.auth", "django.contrib.contenttypes", "shop"]
 INSTALLED_APPS += ["emq.django", "emq.django.outbox"]
 TASKS = {"default": {"BACKEND": "emq.django.EmqBackend", "OPTIONS": {"DB": 9, "OUTBOX": True}}}
-
-# Otherwise, requests fail with "database is locked" while the worker writes.
-if DATABASES["default"]["ENGINE"] == "django.db.backends.sqlite3":
-    DATABASES["default"].setdefault("OPTIONS", {})["transaction_mode"] = "IMMEDIATE"

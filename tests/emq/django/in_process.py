@@ -10,6 +10,7 @@ from typing import Any
 
 import django
 import sqlalchemy as sa
+from django.apps import apps
 from django.conf import settings
 from django.core.management import call_command
 from django.db import connections
@@ -41,6 +42,7 @@ def django_project(queue_url: str, queues: list[str], outbox_url: sa.URL | None)
 
     try:
         django.setup()
+        apps.get_app_config("emq").ready()  # Django calls it only once in a process
         if outbox_url:
             in_view(lambda: call_command("migrate", database=DATABASE, verbosity=0))
         yield

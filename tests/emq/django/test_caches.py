@@ -1,17 +1,45 @@
-"""A worker warns if ``cache.clear()`` would delete its jobs."""
+"""The system checks and a worker refuse a cache whose ``clear()`` would delete the queue's jobs."""
 
 from __future__ import annotations
 
+import threading
 from pathlib import Path
 from types import SimpleNamespace
 
 import django.conf
 import pytest
+from django.core.cache.backends.redis import RedisCache
 
-from emq.worker.integrations.django_caches import warn_of_shared_caches
-from tests.support.log_events import records
+import emq
+from emq.worker.integrations import django_caches
+from emq.worker.integrations.django_caches import describe_shared_cache, refuse_shared_cache
+from tests.support.proxy import FaultProxy
+from tests.support.waiting import WITHIN_S
 
+REDIS_CACHE = "django.core.cache.backends.redis.RedisCache"
 LOCAL = "redis://127.0.0.1:6379"
+
+
+@pytest.fixture
+def use_cache(monkeypatch):
+    """Return a function that gives Django the cache ``pages``, beside its default one, and returns the settings."""
+    monkeypatch.setattr(django_caches, "PROBE_TIMEOUT_S", WITHIN_S)
+
+    def use(location: object, options: dict | None = None, backend: str = REDIS_CACHE) -> SimpleNamespace:
+        caches = {
+            "default": {"BACKEND": "django.core.cache.backends.locmem.LocMemCache"},
+            "pages": {
+                "BACKEND": backend,
+                "LOCATION": location,
+                "OPTIONS": options or {},
+                "KEY_PREFIX": "shop",
+            },
+        }
+        settings = SimpleNamespace(configured=True, CACHES=caches, SILENCED_SYSTEM_CHECKS=[])
+        monkeypatch.setitem(vars(django.conf), "settings", settings)
+        return settings
+
+    return use
 
 
 @pytest.mark.parametrize(
@@ -19,6 +47,13 @@ LOCAL = "redis://127.0.0.1:6379"
     [
         (LOCAL, LOCAL, {}, True),
         (LOCAL, "redis://localhost/0", {}, True),
+        (LOCAL, "redis://", {}, True),
+        (LOCAL, "redis://:secret@LocalHost.:6379/", {}, True),
+        (LOCAL, "redis://[0:0:0:0:0:0:0:1]/00", {}, True),
+        (f"{LOCAL}/9", f"{LOCAL}/9/", {}, True),
+        (f"{LOCAL}/1", f"{LOCAL}?db=1&db=9", {}, True),  # redis-py reads the first
+        ("redis://host.example:7000", "redis://", {"host": "host.example", "port": "7000"}, True),
+        ("unix:///run/valkey.sock", "unix:///run/cache/../valkey.sock", {}, True),
         (LOCAL, "valkey://cache:secret@[::1]:6379?health_check_interval=30", {}, True),
         (
             "rediss://emq:secret@Host.example/2",
@@ -44,25 +79,77 @@ LOCAL = "redis://127.0.0.1:6379"
         (LOCAL, "redis://127.0.0.1:6380", {}, False),
         (LOCAL, "redis://127.0.0.10", {}, False),
         ("unix:///run/valkey.sock", "unix:///run/cache.sock", {}, False),
-        ("redis+sentinel://a/main/1", "redis://main/2", {}, False),
+        ("redis+sentinel://a/main/1", "redis://main/2", {"SENTINELS": [("a", 26379)]}, False),
+        ("redis+sentinel://a/main/1", "redis://main/1", {"SENTINELS": [("b", 26379)]}, False),
+        ("redis+sentinel://a/main/1", "redis://cache/1", {"SENTINELS": [("a", 26379)]}, False),
+        (LOCAL, "unix:///run/cache.sock", {}, False),
+        ("unix:///run/valkey.sock", LOCAL, {}, False),
+        (LOCAL, "redis://127.0.0.1:port", {}, False),
         (LOCAL, "127.0.0.1:11211", None, False),
         (LOCAL, Path("/var/cache/shop"), {}, False),
         (LOCAL, None, {}, False),
     ],
 )
-def test_a_cache_in_the_queues_database_is_reported(
-    queue_url, location, options, is_shared, monkeypatch, caplog
+def test_a_cache_in_the_queues_database_is_reported(use_cache, queue_url, location, options, is_shared):
+    use_cache(location, options)
+
+    problem = describe_shared_cache(queue_url) or ""
+
+    assert ("CACHES['pages']" in problem, "secret" in problem) == (is_shared, False)
+
+
+@pytest.mark.parametrize(
+    ("backend", "is_shared"),
+    [
+        ("django_redis.cache.RedisCache", True),
+        ("django_valkey.cache.ValkeyCache", True),
+        ("django.core.cache.backends.locmem.LocMemCache", False),
+        ("django.core.cache.backends.dummy.DummyCache", False),
+    ],
+)
+def test_a_backend_that_ignores_its_location_is_not_reported(use_cache, backend, is_shared):
+    use_cache(LOCAL, backend=backend)
+
+    assert bool(describe_shared_cache(LOCAL)) == is_shared
+
+
+async def test_a_worker_refuses_another_address_of_its_database_unless_silenced(use_cache, valkey_url, jobs):
+    async with FaultProxy(valkey_url) as proxy:
+        settings = use_cache(proxy.url)
+        assert describe_shared_cache(valkey_url) is None
+
+        with pytest.raises(emq.EmqError, match=r"CACHES\['pages'\].*DB option.*SILENCED_SYSTEM_CHECKS"):
+            await refuse_shared_cache(jobs)
+
+        settings.SILENCED_SYSTEM_CHECKS = ["emq.E009"]
+        await refuse_shared_cache(jobs)
+
+    assert await jobs.conn.command("KEYS", f"*{jobs.name}*") == []
+
+
+async def test_a_worker_accepts_another_database_and_a_cache_that_is_down(
+    use_cache, valkey_url, jobs, tmp_path
 ):
-    caches = {"default": {}, "pages": {"LOCATION": location, "OPTIONS": options}}
-    monkeypatch.setitem(vars(django.conf), "settings", SimpleNamespace(configured=True, CACHES=caches))
+    for location in (valkey_url.partition("?")[0] + "?db=1", f"unix://{tmp_path}/none"):
+        use_cache(location)
 
-    warn_of_shared_caches(queue_url)
+        await refuse_shared_cache(jobs)
 
-    assert [record.args[0] for record in records(caplog, "emq.django.shared_cache")] == ["pages"] * is_shared
-    assert "secret" not in caplog.text
+    assert await jobs.conn.command("KEYS", f"*{jobs.name}*") == []
 
 
-def test_a_worker_does_not_configure_django():
-    warn_of_shared_caches(LOCAL)
+async def test_a_worker_does_not_wait_for_a_silent_cache(use_cache, jobs, tmp_path, monkeypatch):
+    may_answer = threading.Event()
+    use_cache(f"unix://{tmp_path}/silent")
+    monkeypatch.setattr(RedisCache, "has_key", lambda *_: may_answer.wait())
+    monkeypatch.setattr(django_caches, "PROBE_TIMEOUT_S", 0.001)
+
+    await refuse_shared_cache(jobs)
+
+    may_answer.set()
+
+
+async def test_a_worker_does_not_configure_django(jobs):
+    await refuse_shared_cache(jobs)
 
     assert not django.conf.settings.configured

@@ -13,7 +13,6 @@ import django
 import pytest
 from django.apps import apps
 from django.conf import settings
-from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
 from django.core.management import call_command
 from django.db import connections
@@ -30,37 +29,12 @@ from tests.support.log_events import records
 pytestmark = pytest.mark.slow
 
 OWN, OTHER = ("django.tasks", "django_tasks") if django.VERSION >= (6,) else ("django_tasks", "django.tasks")
-SQLITE = "django.db.backends.sqlite3"
 
 
 @pytest.fixture
 def configured(valkey_url):
     with django_project(valkey_url, ["default"], None):
         yield
-
-
-@pytest.mark.parametrize(
-    ("engine", "name", "options", "warns"),
-    [
-        (SQLITE, Path("db.sqlite3"), {}, True),
-        (SQLITE, "db.sqlite3", {"transaction_mode": None}, True),
-        (SQLITE, "db.sqlite3", {"transaction_mode": "DEFERRED", "timeout": 20}, True),
-        ("django.contrib.gis.db.backends.spatialite", "db.sqlite3", {}, True),
-        (SQLITE, "db.sqlite3", {"transaction_mode": "IMMEDIATE"}, False),
-        (SQLITE, "db.sqlite3", {"transaction_mode": "exclusive"}, False),
-        (SQLITE, ":memory:", {}, False),
-        (SQLITE, "file:memorydb_default?mode=memory&cache=shared", {}, False),
-        (SQLITE, "file:places.sqlite3?mode=ro", {}, False),
-        ("django.db.backends.postgresql", "shop", {}, False),
-    ],
-)
-def test_a_check_warns_of_sqlite_transactions_that_cannot_wait(configured, engine, name, options, warns):
-    settings.DATABASES = {"default": {"ENGINE": engine, "NAME": name, "OPTIONS": dict(options)}}
-
-    messages = import_module(OWN).default_task_backend.check()
-
-    assert [(each.id, each.level) for each in messages] == [("emq.W003", checks.WARNING)] * warns
-    assert settings.DATABASES["default"]["OPTIONS"] == options
 
 
 @pytest.fixture

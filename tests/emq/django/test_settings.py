@@ -2,12 +2,21 @@
 
 from __future__ import annotations
 
+import contextlib
+import sqlite3
+from pathlib import Path
+
 import pytest
+from django.db import connections, transaction
+from sqlalchemy import make_url
 
 from emq.connection.urls import parse_url
-from tests.emq.django.in_process import django_project, django_task
+from emq.django.sqlite import default_to_immediate_transactions
+from tests.emq.django.in_process import DATABASE, django_project, django_task
 
 pytestmark = pytest.mark.slow
+
+SQLITE = "django.db.backends.sqlite3"
 
 
 @pytest.fixture
@@ -49,3 +58,50 @@ def test_an_invalid_db_option_fails_the_check_and_every_enqueue(backend_with, va
     assert (error.id, "DB must be" in error.msg) == ("emq.E008", True)
     with pytest.raises(ValueError, match="database number"):
         backend.enqueue(django_task(lambda: None), [], {})
+
+
+def test_a_sqlite_transaction_that_has_read_can_still_write(valkey_url, tmp_path):
+    file = tmp_path / "shop.sqlite3"
+    with (
+        django_project(valkey_url, ["default"], make_url(f"sqlite:///{file}")),
+        contextlib.closing(sqlite3.connect(file, timeout=0)) as worker,
+        contextlib.closing(connections[DATABASE]) as request,
+        transaction.atomic(DATABASE),
+    ):
+        request.cursor().execute("SELECT count(*) FROM emq_outbox").fetchall()
+        with pytest.raises(sqlite3.OperationalError):  # with a timeout, the worker would wait here
+            worker.execute("BEGIN IMMEDIATE")
+
+        request.cursor().execute("DELETE FROM emq_outbox")
+
+
+@pytest.mark.parametrize(
+    ("engine", "name", "options", "mode"),
+    [
+        (SQLITE, Path("db.sqlite3"), {}, "IMMEDIATE"),
+        (SQLITE, "db.sqlite3", {"timeout": 20}, "IMMEDIATE"),
+        ("django.contrib.gis.db.backends.spatialite", "db.sqlite3", {}, "IMMEDIATE"),
+        ("django_prometheus.db.backends.sqlite3", "db.sqlite3", {}, "IMMEDIATE"),
+        (SQLITE, "db.sqlite3", {"transaction_mode": "DEFERRED"}, "DEFERRED"),
+        (SQLITE, "db.sqlite3", {"transaction_mode": None}, None),
+        (SQLITE, ":memory:", {}, None),
+        (SQLITE, "file:memorydb_default?mode=memory&cache=shared", {}, None),
+        (SQLITE, "file:places.sqlite3?mode=ro", {}, None),
+        ("django.db.backends.postgresql", "shop", {}, None),
+    ],
+)
+def test_only_an_unset_mode_of_a_writable_sqlite_file_is_changed(engine, name, options, mode):
+    database = {"ENGINE": engine, "NAME": name, "OPTIONS": dict(options)}
+
+    default_to_immediate_transactions([database])
+
+    assert database["OPTIONS"] == options | ({"transaction_mode": mode} if mode else {})
+
+
+def test_a_second_alias_of_a_sqlite_file_does_not_wait_for_the_first():
+    first = {"ENGINE": SQLITE, "NAME": "db.sqlite3", "OPTIONS": {}}
+    replica, other = first | {"NAME": Path("db.sqlite3").absolute()}, first | {"NAME": "other.sqlite3"}
+
+    default_to_immediate_transactions([first, replica, other])
+
+    assert [bool(each["OPTIONS"]) for each in (first, replica, other)] == [True, False, True]

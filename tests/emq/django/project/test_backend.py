@@ -626,15 +626,14 @@ def test_the_command_is_supervised_by_default(words, processes, run_tasks, monke
     assert started == [processes]
 
 
-def test_system_checks_report_invalid_settings(settings, monkeypatch):
+def test_system_checks_report_invalid_settings(settings):
     assert checks.run_checks() == []
 
     invalid = {"URL": "http://x", "RESULT_TTL": "1d", "TTL": 1}
     settings.TASKS = {"default": {"BACKEND": "emq.django.EmqBackend", "QUEUES": ["a b"], "OPTIONS": invalid}}
-    monkeypatch.setitem(settings.DATABASES["default"], "OPTIONS", {"pool": True})
 
     assert [message.id for message in checks.run_checks()] == [
-        f"emq.{id}" for id in ("E001", "E002", "E003", "E004", "W002")
+        f"emq.{id}" for id in ("E001", "E002", "E003", "E004")
     ]
 
 

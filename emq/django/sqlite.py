@@ -1,0 +1,30 @@
+"""Lets requests and tasks write to one SQLite file at the same time."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable
+from typing import Any
+
+_ENGINE_SUFFIXES = (".sqlite3", ".spatialite")
+_MARKS_OF_NO_WRITABLE_FILE = (":memory:", "mode=memory", "mode=ro", "immutable=1")
+
+
+def default_to_immediate_transactions(databases: Iterable[dict[str, Any]]) -> None:
+    """Set ``transaction_mode`` to ``IMMEDIATE`` in each entry of ``DATABASES`` that is a SQLite file and has no mode.
+
+    SQLite lets a transaction wait for the write lock only if it has not read yet. With Django's default mode, it
+    therefore fails with "database is locked" whenever a worker is writing.
+    """
+    files = set()
+    for database in databases:
+        name = str(database["NAME"])
+        is_exempt = any(mark in name for mark in _MARKS_OF_NO_WRITABLE_FILE)
+        # A file's second alias keeps Django's mode, or a request in a transaction of each would wait for itself.
+        if (
+            database["ENGINE"].endswith(_ENGINE_SUFFIXES)
+            and not is_exempt
+            and os.path.realpath(name) not in files
+        ):
+            files.add(os.path.realpath(name))
+            database["OPTIONS"] = {"transaction_mode": "IMMEDIATE", **database["OPTIONS"]}
