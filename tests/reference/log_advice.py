@@ -130,7 +130,6 @@ ADVICE = {
     ),
     "emq.django.import_failed": "Fix the error in the traceback, and restart the worker.",
     "emq.django.send_failed": "Fix the cause, and enqueue the task again. With `OUTBOX`, a task commits with its data.",
-    "emq.django.shared_cache": "Change the database number or the server in the cache's `LOCATION`.",
     "emq.django.task_in_script": "Define the task in an installed app's `tasks.py`, and import it from there.",
     "emq.django.unsent_signals": "Connect the receiver to the package that emq uses, or change which one it uses.",
     "emq.django.unsupported_version": "Upgrade emq, or return to the earlier versions of Django and asgiref.",
