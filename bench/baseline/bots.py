@@ -67,6 +67,7 @@ async def running(bot: Contender, telegram: LocalTelegram, *, webhook: bool) -> 
     with tempfile.TemporaryDirectory(prefix="cmx-baseline-") as folder, tempfile.TemporaryFile() as log:
         env = {name: os.environ[name] for name in _INHERITED_VARIABLES if name in os.environ} | bot.env
         env |= {"TELEGRAM_TOKEN": telegram.token, "TELEGRAM_API_URL": telegram.url, "CODEMOJEX_HOME": folder}
+        env["BACKUP_DIR"] = "off"  # the first daily backup would start in the middle of a measurement
         if webhook:
             address = f"127.0.0.1:{free_ports(1)[0]}"
             env |= {"WEBHOOK_URL": f"http://{address}/telegram", "WEBHOOK_LISTEN": address}

@@ -214,7 +214,7 @@ async def _is_paused(url: str, queue: str) -> bool:
         return await conn.queue(queue).admin.paused()
 
 
-def test_home_folder_is_created_only_when_needed_and_is_reported(short_folder):
+def test_home_folder_is_created_only_when_needed_and_not_in_a_missing_folder(short_folder):
     elsewhere = run_codemojex(
         "db",
         "upgrade",
@@ -226,10 +226,10 @@ def test_home_folder_is_created_only_when_needed_and_is_reported(short_folder):
         "db", "upgrade", home=short_folder, CODEMOJEX_HOME=str(short_folder / "tpyo" / "home")
     )
 
-    assert (elsewhere.returncode, deep.returncode) == (0, 0), elsewhere.stderr + deep.stderr
-    assert not (short_folder / "not").exists()
+    assert (elsewhere.returncode, deep.returncode) == (0, 1), elsewhere.stderr + deep.stderr
+    assert [name for name in ("not", "tpyo") if (short_folder / name).exists()] == []
     assert elsewhere.stderr == ""
-    assert str(short_folder / "tpyo" / "home") in deep.stderr
+    assert str(short_folder / "tpyo") in deep.stderr
 
 
 def test_pausing_an_unknown_player_prints_a_warning(migrated, valkey_url, queue):

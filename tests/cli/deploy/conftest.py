@@ -107,6 +107,7 @@ class Server:
         return done.stderr if code else done.stdout
 
     def configure(self, **values: str) -> None:
+        (self.folder / ".env").touch(mode=0o600)  # as `init` creates it
         with (self.folder / ".env").open("a") as file:
             file.writelines(f"{name}={value}\n" for name, value in values.items())
 

@@ -203,7 +203,7 @@ def test_a_write_that_keeps_failing_is_not_reported_as_a_change(server, monkeypa
         monkeypatch.setattr(owner, name, refuse)
     before = server.snapshot()
 
-    assert "All changes were undone" in server.deploy("--yes", code=1)
+    assert "All changes were undone" in server.deploy(*PUBLIC, code=1)  # a domain also changes the settings
     assert server.snapshot() == before
 
 

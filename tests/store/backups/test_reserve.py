@@ -37,14 +37,15 @@ def test_command_refuses_and_changes_nothing(own_database_url, short_folder, tmp
         own_database_url = f"sqlite:///{tmp_path}/other"  # only a SQLite file is copied
         revision.upgrade(own_database_url)
     revision.downgrade(own_database_url, to="0040")
-    files_before = {*short_folder.iterdir(), *tmp_path.iterdir()}
+    (short_folder / "backups").mkdir()
+    files_before = {*short_folder.rglob("*"), *tmp_path.iterdir()}
 
     done = run_codemojex(*command.split(), home=short_folder, DATABASE_URL=own_database_url)
 
     assert (done.returncode, "MB free" in done.stderr, "Traceback" in done.stderr) == (1, True, False), done
     assert revision.revision_at(own_database_url) == "0040"
-    new_files = {*short_folder.iterdir(), *tmp_path.iterdir()} - files_before
-    assert [file for file in new_files if not file.name.startswith("backup-failure")] == []
+    new_files = {*short_folder.rglob("*"), *tmp_path.iterdir()} - files_before
+    assert new_files == set()
 
 
 @pytest.mark.parametrize("missing_bytes", [0, 1])
