@@ -1,6 +1,7 @@
 """Rank the players of a game by their best guess minus hint costs. The earlier guess breaks a tie.
 
-Late guesses never count. A player with no points, before or after hints, has no rank.
+A correct guess ranks first, whatever its hints cost. Late guesses never count.
+A player with no points, before or after hints, has no rank.
 """
 
 from __future__ import annotations
@@ -255,5 +256,6 @@ def _rank_players(best_guesses: Iterable[AnyRow]) -> Iterator[PlayerStanding]:
         )
 
 
-def _rank_key(row: AnyRow) -> tuple[int, bool, int, int]:
-    return -net_points(row.best, row.hints), row.best is None, row.ordinal, row.player_id
+def _rank_key(row: AnyRow) -> tuple[bool, int, bool, int, int]:
+    has_cracked = row.best is not None and row.cracked  # an unpublished crack has no value yet
+    return not has_cracked, -net_points(row.best, row.hints), row.best is None, row.ordinal, row.player_id
