@@ -115,13 +115,53 @@ async def test_another_game_takes_the_guesses_once_it_is_opened(game):
     assert len(await game.guesses_of(played)) == 1
 
 
-async def test_leave_offers_to_resume_the_daily_only_before_midnight(game):
+@pytest.mark.parametrize("command", ["/new", "/new solo", "/leave"])
+@pytest.mark.parametrize(("day", "clock"), [(TUESDAY, "23:59"), (WEDNESDAY, "00:02")])
+async def test_a_daily_that_was_put_aside_can_be_resumed_until_it_closes(game, command, day, clock):
+    ada = await game.person("Ada")
+    await ada.says("/new")
+    await ada.says(*["/giveup yes"] * (command == "/new"))
+    played = await begin_at_23_58(game, ada)
+    await wait_until(game, day, clock)
+
+    await ada.says(command)
+    assert saw_message(ada, "daily-left")
+    await wait_until(game, WEDNESDAY, "00:08")
+    await ada.presses(message_text("button-resume-daily"))
+    await ada.guesses(played.secret)
+
+    assert (ada.chat.played.day, ada.chat.winner) == (TUESDAY, "Ada")
+
+
+@pytest.mark.game(miniapp=True)
+async def test_the_app_resumes_a_daily_that_was_put_aside_until_it_closes(game):
     ada = await game.person("Ada")
     played = await begin_at_23_58(game, ada)
-    await ada.says("/leave")
-    assert ada.last == message_text("daily-left")
-    await ada.presses(message_text("button-resume-daily"))
-    assert ada.chat.played.id == played.id
+    await wait_until(game, WEDNESDAY, "00:02")
+    await ada.says("/new")
+
+    app = await ada.open_app()
+    await app.daily()
+    assert app.played.id == played.id
+
+    await wait_until(game, WEDNESDAY, "00:10")
+    await app.daily()
+    assert app.played.day == WEDNESDAY
+
+
+async def test_a_player_without_a_game_is_offered_yesterdays_daily_until_it_closes(game):
+    ada = await game.person("Ada")
+    await begin_at_23_58(game, ada)
+    await wait_until(game, WEDNESDAY, "00:02")
+
+    await ada.says("/leave", "/board")
+
+    assert has_message(ada.last, "refused-daily-paused")
+
+
+async def test_leaving_a_daily_without_a_guess_after_midnight_is_final(game):
+    await wait_until(game, TUESDAY, "23:58")
+    ada = await start_daily(game, "Ada")
 
     await wait_until(game, WEDNESDAY, "00:02")
     await ada.says("/leave")
@@ -145,16 +185,14 @@ async def test_a_board_with_a_countdown_does_not_offer_to_finish_later(game):
     assert not has_message(ada.last, "daily-now")
 
 
-@pytest.mark.parametrize("state", ["untouched", "left", "finished"])
+@pytest.mark.parametrize("state", ["untouched", "finished"])
 async def test_the_new_puzzle_opens_at_midnight_if_there_is_nothing_to_finish(game, state):
     await wait_until(game, TUESDAY, "23:58")
     ada = await start_daily(game, "Ada")
     played = ada.chat.played
-    if state != "untouched":
-        await ada.guesses(played.secret if state == "finished" else wrong_guesses(played, 1)[0])
+    if state == "finished":
+        await ada.guesses(played.secret)
     await wait_until(game, WEDNESDAY, "00:02")
-    if state == "left":
-        await ada.says("/leave")
 
     await ada.says("/daily")
 
@@ -175,7 +213,8 @@ async def test_a_player_who_had_not_begun_cannot_enter_after_midnight(game):
 
 async def test_the_new_puzzle_takes_a_first_guess_from_a_player_who_is_in_the_old_one(game):
     ada = await game.person("Ada")
-    await begin_at_23_58(game, ada)
+    await wait_until(game, TUESDAY, "23:58")
+    await ada.says("/daily")
     await wait_until(game, WEDNESDAY, "00:02")
     await ada.says("/leave", "/daily")
     todays = ada.chat.played

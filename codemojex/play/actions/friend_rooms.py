@@ -58,7 +58,7 @@ class LeaveResult:
     """What the player left: the daily, a room, or neither.
 
     Attributes:
-        past_day: the daily's date, if it was yesterday's. The player cannot return to that puzzle.
+        past_day: the daily's date, if it was yesterday's and the player cannot return, because they had not guessed.
     """
 
     daily: bool = False
@@ -164,8 +164,9 @@ def leave(ctx: Context, *, room_only: bool = False) -> LeaveResult:
     if player is None:
         return LeaveResult()
     if not room_only and daily.still_playing(ctx.tx, [player.id], day := ctx.current_day()):
+        past_day = None if ctx.can_resume_daily() else day
         daily.end(ctx.tx, player.id)
-        return LeaveResult(daily=True, past_day=None if day == ctx.today else day)
+        return LeaveResult(daily=True, past_day=past_day)
     return LeaveResult(room=leave_room(ctx))
 
 

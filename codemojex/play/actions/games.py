@@ -108,7 +108,7 @@ def start(
     if IfRunning.RESUME in if_running and (game := game_in_play(ctx, room)) is not None:
         left_daily = False
         if ctx.actor.private and player.daily is not None:
-            left_daily = bool(daily.still_playing(ctx.tx, [player.id], ctx.today))
+            left_daily = bool(daily.still_playing(ctx.tx, [player.id], ctx.daily_day()))
             daily.end(ctx.tx, player.id)
         _send_card_again(ctx, room, game)
         return Resumed(game, left_daily)
@@ -169,7 +169,7 @@ def show_board(ctx: Context) -> BoardView | None:
 
 @action()
 def has_unfinished_daily(ctx: Context) -> bool:
-    """Return whether to offer today's daily to an actor who has no game in progress, because they have begun it."""
+    """Return whether to offer the daily to an actor who has no game in progress, because they have begun it."""
     return ctx.has_unfinished_daily()
 
 
@@ -235,7 +235,7 @@ def _send_cards_to_members(ctx: Context, room: Room, game: GameView, opener: Pla
     daily_player_ids: set[int] = set()
     if opener.daily is not None or len(player_ids) > 1:
         daily_player_ids = daily.still_playing(ctx.tx, player_ids, daily.oldest_day(ctx.at, ctx.rules.tz))
-        if ctx.current_day() != ctx.today:  # "Resume" would open the new puzzle, so do not offer it
+        if not ctx.can_resume_daily():  # "Resume" would open the new puzzle, so do not offer it
             daily_player_ids.discard(actor_id)
         daily.end(ctx.tx, actor_id)
     for player_id in player_ids:

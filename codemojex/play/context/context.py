@@ -107,11 +107,15 @@ class Context:
         return daily.current_day(self.tx, self.actor.id, self.at, self.rules.tz)
 
     def daily_day(self) -> str:
-        """Return the day of the daily to open: `current_day` if they have guesses in it to follow up, else `today`."""
-        if (day := self.current_day()) == self.today:
+        """Return the day of the daily to open: `today`, or yesterday while the player can still finish that puzzle."""
+        if (day := daily.oldest_day(self.at, self.rules.tz)) == self.today:
             return day
         guess_count, has_finished = daily.progress(self.tx, self.actor.id, day)
         return day if guess_count and not has_finished else self.today
+
+    def can_resume_daily(self) -> bool:
+        """Return whether the daily that the player is in is the one that `/daily` would open after they leave it."""
+        return self.current_day() == self.daily_day()
 
     def register(self) -> Player:
         """Return the actor as a player, creating their row if necessary; see `Session.register`.
@@ -228,11 +232,14 @@ class Context:
         raise NoGame(daily_paused=self.has_unfinished_daily()) if day is None else DayOver(day)
 
     def has_unfinished_daily(self) -> bool:
-        """Return whether the actor is in their private chat, and has begun today's daily but not finished it."""
-        room = daily.room_of(self.tx, self.today) if self.actor.private else None
+        """Return whether the actor is in their private chat, and has begun a daily that they can still finish."""
+        if not self.actor.private:
+            return False
+        day = self.daily_day()
+        room = daily.room_of(self.tx, day)
         if room is None or (game := self.running(room)) is None:
             return False
-        guess_count, has_finished = daily.progress(self.tx, self.actor.id, self.today)
+        guess_count, has_finished = daily.progress(self.tx, self.actor.id, day)
         return not has_finished and (guess_count > 0 or cards.was_sent(self.tx, game.id, self.actor.id))
 
     def game(self, game_id: int) -> tuple[GameView, Room]:

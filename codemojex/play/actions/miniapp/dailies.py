@@ -28,15 +28,15 @@ def open_many(session: Session, contexts: Sequence[Context]) -> list[GameSnapsho
     """
     tx, tz = session.tx, session.rules.tz
     context_by_id = {ctx.actor.id: in_private(ctx) for ctx in contexts}
-    stored = senders(tx, context_by_id.keys(), lock=True)
+    senders(tx, context_by_id.keys(), lock=True)  # locks the players in id order, which prevents deadlocks
     _register(session, [ctx.actor for ctx in context_by_id.values()])
-    begun_days = {id: stored[id].daily if id in stored else None for id in context_by_id}
     attempts = profiles.daily_attempts(
-        tx, {(id, day) for id, ctx in context_by_id.items() for day in (ctx.today, begun_days[id]) if day}
+        tx,
+        {(id, day) for id, ctx in context_by_id.items() for day in (ctx.today, daily.oldest_day(ctx.at, tz))},
     )
     ids_by_day: dict[str, list[int]] = {}
     for id, ctx in context_by_id.items():
-        ids_by_day.setdefault(profiles.day_to_open(id, begun_days[id], attempts, ctx.at, tz), []).append(id)
+        ids_by_day.setdefault(profiles.day_to_open(id, attempts, ctx.at, tz), []).append(id)
 
     outcomes: dict[int, GameSnapshot | Refusal] = {}
     for day, ids in sorted(ids_by_day.items()):  # there are two days only around midnight

@@ -21,6 +21,7 @@ from codemojex.play.actions.miniapp.access import game_snapshots
 from codemojex.play.admission import routing
 from codemojex.play.context import Context, Session
 from codemojex.play.daily import streaks
+from codemojex.play.daily.daily import oldest_day
 from codemojex.play.friends import rivalries
 from codemojex.play.friends.rivalries import RivalStanding
 from codemojex.play.people.languages import language_for
@@ -97,7 +98,7 @@ def read_many(session: Session, contexts: Sequence[Context]) -> list[AppSession 
         {
             (ctx.actor.id, day)
             for ctx in registered
-            for day in (ctx.today, profile_by_id[ctx.actor.id].sender.daily)
+            for day in (ctx.today, oldest_day(ctx.at, ctx.rules.tz), profile_by_id[ctx.actor.id].sender.daily)
             if day is not None
         },
     )
@@ -116,7 +117,7 @@ def read_many(session: Session, contexts: Sequence[Context]) -> list[AppSession 
             return game
         actor = ctx.actor
         profile, experience = profile_by_id[actor.id], experiences[actor.id, place.game_id]
-        day = profiles.day_to_open(actor.id, profile.sender.daily, attempts, ctx.at, ctx.rules.tz)
+        day = profiles.day_to_open(actor.id, attempts, ctx.at, ctx.rules.tz)
         return AppSession(
             registered_at=profile.registered_at,
             language=profile.settings.get("language")

@@ -11,9 +11,10 @@ from typing import Any, NamedTuple
 
 from sqlalchemy import BigInteger, Connection, Text, func, select
 
-from codemojex.game.calendar import day_in_play, local_day
+from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level
 from codemojex.play.admission.senders import SenderState
+from codemojex.play.daily import daily
 from codemojex.play.friends import rivalries
 from codemojex.play.people.preferences import PERSONAL_SETTINGS, chosen_values
 from codemojex.play.rooms.game_options import last_level_query
@@ -95,14 +96,10 @@ def daily_attempts(
 
 
 def day_to_open(
-    player_id: int,
-    begun_day: str | None,
-    attempts: Mapping[tuple[int, str], DailyAttempt],
-    at: datetime,
-    tz: str,
+    player_id: int, attempts: Mapping[tuple[int, str], DailyAttempt], at: datetime, tz: str
 ) -> str:
-    """Return `Context.daily_day` without a query. ``attempts`` must cover ``begun_day``."""
-    day = day_in_play(begun_day, at, tz)
+    """Return `Context.daily_day` without a query. ``attempts`` must cover `daily.oldest_day`."""
+    day = daily.oldest_day(at, tz)
     attempt = attempts[player_id, day]
     return day if attempt.guess_count and not attempt.has_finished else local_day(at, tz)
 

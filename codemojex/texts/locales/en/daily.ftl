@@ -38,7 +38,7 @@ daily-best-streak =
        *[other] Your best is { $n } days.
     }
 daily-already = You've finished today's puzzle. Your result is on its way.
-daily-left = 📅 Daily puzzle paused. You can finish it later today.
+daily-left = 📅 Daily puzzle paused. You can come back to it until it closes.
 daily-left-for-good = 📅 You've left the puzzle for { $day }. That day is over, so you can't go back to it.
 in-daily = 📅 You're still playing the daily puzzle. Finish it first, or send /leave to switch to your room's game now.
 daily-in-group = 📅 No spoilers here! Play the daily puzzle in a private chat with me: { $link }

@@ -18,7 +18,7 @@ refused-unknown-place = { $shown } (spot { $position })
 refused-repeated = Emojis can't repeat, and { $symbol } is in spots { $first } and { $position }. { -free }
 refused-forwarded = ↪️ Forwarded messages don't count. Type your guess instead.
 refused-no-game = No game in progress. Start one with /new.
-refused-daily-paused = 📅 You still have today's daily puzzle to finish.
+refused-daily-paused = 📅 You still have a daily puzzle to finish.
 refused-game-over = That game is over. Start another with /new.
 refused-out-of-guesses =
     { $n ->

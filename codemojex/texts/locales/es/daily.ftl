@@ -37,7 +37,7 @@ daily-best-streak =
        *[other] Tu récord es de { $n } días.
     }
 daily-already = Ya terminaste el reto de hoy. Tu resultado está en camino.
-daily-left = 📅 Reto diario en pausa. Puedes terminarlo hoy más tarde.
+daily-left = 📅 Reto diario en pausa. Puedes retomarlo hasta que cierre.
 daily-left-for-good = 📅 Saliste del reto del { $day }. Ese día ya terminó, así que no podrás retomarlo.
 in-daily = 📅 Sigues en el reto diario. Termínalo primero o envía /leave para pasar ya a la partida de tu sala.
 daily-in-group = 📅 ¡Aquí, nada de spoilers! Juega el reto diario conmigo por privado: { $link }

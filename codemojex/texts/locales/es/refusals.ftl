@@ -18,7 +18,7 @@ refused-unknown-place = { $shown } (lugar { $position })
 refused-repeated = Los emojis no se repiten, y pusiste { $symbol } en los lugares { $first } y { $position }. { -free }
 refused-forwarded = ↪️ Los mensajes reenviados no cuentan. Escribe tu intento.
 refused-no-game = No hay ninguna partida en curso. Empieza una con /new.
-refused-daily-paused = 📅 Aún tienes el reto diario de hoy por terminar.
+refused-daily-paused = 📅 Aún tienes un reto diario por terminar.
 refused-game-over = Esa partida ya terminó. Empieza otra con /new.
 refused-out-of-guesses =
     { $n ->

@@ -38,7 +38,7 @@ daily-best-streak =
        *[other] Seu recorde é de { $n } dias.
     }
 daily-already = Você já terminou o enigma de hoje. Seu resultado está a caminho.
-daily-left = 📅 Enigma do dia pausado. Você pode terminar ainda hoje.
+daily-left = 📅 Enigma do dia pausado. Você pode voltar a ele até o prazo acabar.
 daily-left-for-good = 📅 Você saiu do enigma de { $day }. Esse dia já acabou, então não dá para voltar a ele.
 in-daily = 📅 Você ainda está no enigma do dia. Termine primeiro ou mande /leave para ir já para a partida da sua sala.
 daily-in-group = 📅 Sem spoilers aqui! Jogue o enigma do dia no privado comigo: { $link }

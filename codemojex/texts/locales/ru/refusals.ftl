@@ -18,7 +18,7 @@ refused-unknown-place = { $shown } (место { $position })
 refused-repeated = Эмодзи не должны повторяться, а { $symbol } стоит на местах { $first } и { $position }. { -free }
 refused-forwarded = ↪️ Пересланные сообщения не считаются. Напиши свою попытку.
 refused-no-game = Сейчас нет игры. Начни новую: /new.
-refused-daily-paused = 📅 Сегодняшняя загадка дня ещё не доиграна.
+refused-daily-paused = 📅 Загадка дня ещё не доиграна.
 refused-game-over = Эта игра уже закончилась. Начни новую: /new.
 refused-out-of-guesses =
     { $n ->
