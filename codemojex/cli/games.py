@@ -29,7 +29,7 @@ def close(
     game: Annotated[int, typer.Argument(callback=valid_id, help="Game ID, from `game list`.")],
     as_json: Json = False,
 ) -> None:
-    """End a game as if its players had given up, and show them the code. A pending correct guess still wins."""
+    """End a game, and show its players the code. It is scored as given up. A pending correct guess still wins."""
     from codemojex.play.lifecycle.votes import end
     from emq import mint
 

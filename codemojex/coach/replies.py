@@ -36,6 +36,8 @@ def compute_reply(request: OpenQuestion, seed: str) -> NewNotice:
         return reply_to(question, kinds.COACH_WAITS, edits)
     if request.is_help:
         tip = _tip_data(request.symbols, turns, _to_hints(request), random.Random(seed))
+        if request.group is not None:
+            tip["group"] = request.group
         return reply_to(question, kinds.COACH_HELPS, payloads.CoachTip({**tip, **edits}))
     rng = random.Random("".join(guess.symbols for guess in request.guesses))
     review_data = _review_data(request.symbols, turns, rng, _to_hints(request))

@@ -9,6 +9,7 @@ from codemojex.game.keyboards import Level
 from codemojex.play.outbox import payloads
 from codemojex.texts import options
 from codemojex.texts.buttons import menu
+from codemojex.texts.hints import group_heading
 from codemojex.texts.language import Language, TextsMixin, rows
 from codemojex.texts.markup import Html, fits_in_message
 
@@ -43,7 +44,11 @@ class CoachTexts(TextsMixin):
 
 def tip(language: Language, data: payloads.CoachTip) -> Html:
     """Render a tip for an open game: the number of possible codes, and one deduction."""
-    return rows(language.say("coach-left", data["left"]), _describe_deduction(language, data["fact"]))
+    return rows(
+        *group_heading(language, data.get("group")),
+        language.say("coach-left", data["left"]),
+        _describe_deduction(language, data["fact"]),
+    )
 
 
 def _describe_deduction(language: Language, fact: Mapping[str, Any] | None) -> Html:

@@ -102,6 +102,8 @@ def _headline(language: Language, data: payloads.Ending) -> Html:
         return scores.win_headline(language, key, data["guesses"], data.get("hints", 0))
     if reason == "cracked":
         return language.say("ended-other-won", winner=_winner_name(language, data))
+    if data.get("by_operator"):
+        return language.say("ended-by-operator")
     key = f"ended-{reason.replace('_', '-')}"
     if kind is not RoomKind.PRIVATE and reason in _MULTIPLAYER_REASONS:
         key += "-together"

@@ -6,8 +6,13 @@ from codemojex.game.modes import Mode
 from codemojex.game.scoring import HINT_COST
 from codemojex.play.outbox import payloads
 from codemojex.texts import symbols
-from codemojex.texts.language import TextsMixin, rows
+from codemojex.texts.language import Language, TextsMixin, rows
 from codemojex.texts.markup import Html
+
+
+def group_heading(language: Language, title: str | None) -> list[Html]:
+    """Return the line that names the group whose game a private hint or tip is for, if there is one."""
+    return [] if title is None else [language.say("hint-group", title=language.title(title))]
 
 
 class HintTexts(TextsMixin):
@@ -17,7 +22,8 @@ class HintTexts(TextsMixin):
         """Render a ``hint`` notice."""
         mode = Mode(data.get("mode", Mode.CLASSIC))
         in_group, position = data.get("in_group", False), data.get("position")
-        return self.hint(data["symbol"], data["left"], mode, in_group=in_group, position=position)
+        hint = self.hint(data["symbol"], data["left"], mode, in_group=in_group, position=position)
+        return rows(*group_heading(self._language, data.get("group")), hint)
 
     def hint(
         self,

@@ -145,12 +145,11 @@ class PeopleTexts(TextsMixin):
                 contest, rows(*headings, *points_ranking or [self._say("top-no-points")]), rows(*notes)
             )
         sections = []
-        if ratings.rows:
-            if any(row.rating is not None for row in ratings.rows):
-                headings = [self._say("top-by-rating" if group is None else "top-races-by-rating")]
-            else:
-                headings = [] if group is None else [self._say("top-races-by-wins")]
-            sections.append(rows(*headings, *self._ranking(ratings)))
+        if any(row.rating is not None for row in ratings.rows):
+            heading = self._say("top-by-rating" if group is None else "top-races-by-rating")
+            sections.append(rows(heading, *self._ranking(ratings)))
+        elif winners := self._ranking(_winners(ratings)):
+            sections.append(rows(self._say("top-races-by-wins"), *winners))
         if points_ranking:
             sections.append(rows(points_heading, *points_ranking))
         if viewer is not None and viewer.games_until_ranked:
@@ -158,7 +157,7 @@ class PeopleTexts(TextsMixin):
             if viewer.games_until_ranked < PROVISIONAL_GAMES:  # they have played a rated game
                 notes.insert(0, self._say("stats-provisional", viewer.games_until_ranked))
         first_section, *other_sections = sections or [
-            self._say("top-no-points" if group is None else "top-none-here")
+            self._say("top-no-points" if group is None or ratings.rows else "top-none-here")
         ]
         text = join_paragraphs(
             contest, title, first_section, *map(collapsed_quote, other_sections), rows(*notes)
@@ -234,6 +233,12 @@ class PeopleTexts(TextsMixin):
         if view.trend:
             parts.append(self._say("stats-up" if view.trend > 0 else "stats-down", by=abs(view.trend)))
         return [Html(_SEPARATOR.join(parts))]
+
+
+def _winners(board: LeaderBoard) -> LeaderBoard:
+    """Return a group's leaderboard without the players who have won no race."""
+    mine = board.mine if board.mine is not None and board.mine.wins else None
+    return LeaderBoard(tuple(row for row in board.rows if row.wins), mine)
 
 
 def _level_to_chart(view: StatsView, level: Level | None) -> LevelStats | None:

@@ -134,7 +134,7 @@ async def test_group_games_are_unrated_but_count_as_wins_on_the_leaderboard(game
 
     assert (await stats_of(game, group.bo)).rating == before
     assert message_text("stats-together", first=0, n=2) in group.bo.alone.last
-    assert f"2. Bo · {message_text('top-provisional', n=9)}" in group.last
+    assert message_text("top-provisional", n=9) not in group.last  # Bo has won no race
     assert str(before) not in group.last
     assert f"1. Ada · {message_text('top-wins', n=1)}" in group.last
 

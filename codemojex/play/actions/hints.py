@@ -41,6 +41,8 @@ def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
         mode=str(game.mode),
         in_group=not is_private,
     )
+    if not is_private:
+        data["group"] = ctx.actor.chat.title or ""
     ctx.write(kinds.HINT.to(player.id, data, player_id=player.id, game_id=game.id))
     ctx.redraw(game)
     return hint

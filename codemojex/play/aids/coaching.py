@@ -23,6 +23,7 @@ from codemojex.play.daily import daily
 from codemojex.play.outbox import kinds, outbox
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import Mint, NoticeRef
+from codemojex.play.results.periods import GROUP_ROOM_KINDS
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameState, GameView
 from codemojex.store.locks import lock_game, lock_player
@@ -79,6 +80,7 @@ class OpenQuestion:
         guesses: the player's scored guesses, in order.
         hints: the player's hints, in order.
         is_help: the player is still playing, so they get a tip rather than a review.
+        group: the title of the group that plays the game, if any.
     """
 
     question: Question
@@ -87,6 +89,7 @@ class OpenQuestion:
     guesses: Sequence[ScoredGuess]
     hints: Sequence[GivenHint] = ()
     is_help: bool = False
+    group: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,7 +163,10 @@ def find_question(tx: Connection, job_id: str) -> OpenQuestion | None:
     given_hints = [GivenHint(hint.symbol, hint.position) for hint in hint_rows]
     is_review = row.state == GameState.CLOSED or row.day is not None
     question = Question(row.game_id, row.player_id, row.thread_id, row.edits)
-    return OpenQuestion(question, Mode(row.mode), row.keyboard, scored_guesses, given_hints, not is_review)
+    group = row.title if row.kind in GROUP_ROOM_KINDS else None
+    return OpenQuestion(
+        question, Mode(row.mode), row.keyboard, scored_guesses, given_hints, not is_review, group
+    )
 
 
 def answer(tx: Connection, job_id: str, draft: NewNotice, mint: Mint, now: datetime) -> list[NoticeRef]:
@@ -269,7 +275,7 @@ _SELECT_UNANSWERED_JOBS = (
 )
 _SELECT_OPEN_QUESTION = (
     select(coachings.c.game_id, coachings.c.player_id, coachings.c.thread_id, coachings.c.edits)
-    .add_columns(games.c.mode, games.c.keyboard, games.c.state, rooms.c.day)
+    .add_columns(games.c.mode, games.c.keyboard, games.c.state, *rooms.c["day", "kind", "title"])
     .join(games, games.c.id == coachings.c.game_id)
     .join(rooms, rooms.c.id == games.c.room_id)
     .where(coachings.c.job_id == bindparam("job"), _IS_UNANSWERED)

@@ -74,6 +74,7 @@ def settle(
     tz: str,
     app_user: int | None = None,
     excuses_delay: bool = True,
+    by_operator: bool = False,
 ) -> SettledGame | None:
     """End a game for the reason ``cause``, or without one if the game is due to end.
 
@@ -84,12 +85,22 @@ def settle(
         tz: DAILY_TZ, which determines the end of a day and the season.
         app_user: the id of the player who ends the game from the Mini App. They are sent no chat message about it.
         excuses_delay: leave the game unrated if it times out long after its deadline.
+        by_operator: tell the players that the operator ended the game. The stored reason cannot say so, because the
+            previous release fails to read a reason that it does not know.
 
     Returns:
         None if the game has no reason to end, cannot be closed yet or has already ended.
     """
     result = settle_all(
-        tx, [game_id], now, mint, cause, tz=tz, app_user=app_user, excuses_delay=excuses_delay
+        tx,
+        [game_id],
+        now,
+        mint,
+        cause,
+        tz=tz,
+        app_user=app_user,
+        excuses_delay=excuses_delay,
+        by_operator=by_operator,
     )
     if game_id not in result.causes:
         return None
@@ -106,13 +117,22 @@ def settle_all(
     tz: str,
     app_user: int | None = None,
     excuses_delay: bool = True,
+    by_operator: bool = False,
 ) -> SettledGames:
     """Settle the given games that are due to end; see `settle`."""
     games = closing.lock(tx, game_ids)
     causes = {game.id: cause for game in games} if cause else _end_reasons(tx, games, now, tz)
     due_games = [game for game in games if game.id in causes]
     settled = _settle_games(
-        tx, [game for game in due_games if game.day is None], causes, now, mint, tz, app_user, excuses_delay
+        tx,
+        [game for game in due_games if game.day is None],
+        causes,
+        now,
+        mint,
+        tz,
+        app_user,
+        excuses_delay,
+        by_operator,
     )
     for game in due_games:
         if game.day is not None:
@@ -134,6 +154,7 @@ def _settle_games(
     tz: str,
     app_user: int | None,
     excuses_delay: bool,
+    by_operator: bool,
 ) -> SettledGames:
     """Settle locked games, none of which is a daily."""
     if not games:
@@ -144,6 +165,8 @@ def _settle_games(
     drafts = [
         draft for game in games for draft in _final_notices(tx, batch, game, continued_game_ids, topics)
     ]
+    if by_operator:
+        drafts = [_credit_operator(draft) for draft in drafts]
     recorded_results = _record_results(tx, batch, now, tz, excuses_delay)
     duel_notices = [
         draft for game in games for draft in duels.ending_notices(tx, game, batch.standings[game.id])
@@ -225,6 +248,11 @@ def _final_notices(
             has_next_round=game.id in continued_game_ids,
         ),
     ]
+
+
+def _credit_operator(draft: NewNotice) -> NewNotice:
+    is_ending = draft.kind == kinds.ENDED.name
+    return replace(draft, data={**draft.data, "by_operator": True}) if is_ending else draft
 
 
 def _record_results(

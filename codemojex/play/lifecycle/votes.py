@@ -99,7 +99,7 @@ def give_up(
 
 
 def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str) -> SettledGame | None:
-    """End an open game as given up, without a vote. Return None if it is not open or is a daily.
+    """End a game for the operator, as given up unless its time is up. Return None if it is not open or is a daily.
 
     Args:
         tz: DAILY_TZ.
@@ -107,7 +107,9 @@ def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str) -> Set
     kind = select(schema.rooms.c.kind).join(schema.games).where(schema.games.c.id == game_id)
     if tx.scalar(kind) in (None, RoomKind.DAILY):
         return None
-    return settle(tx, game_id, now, mint, EndReason.GAVE_UP, tz=tz)
+    if not lock_game(tx, game_id, now).open:
+        return settle(tx, game_id, now, mint, tz=tz)
+    return settle(tx, game_id, now, mint, EndReason.GAVE_UP, tz=tz, by_operator=True)
 
 
 def eligible_voters(participants: Iterable[int], member_ids: Iterable[int] | None = None) -> set[int]:

@@ -144,11 +144,16 @@ class OwnResult(RatingChange):
 
 
 class Ending(GameOutcome, OwnResult):
-    """The complete payload of a game-over notice."""
+    """The complete payload of a game-over notice. ``by_operator`` is true if the operator closed the game."""
+
+    by_operator: NotRequired[bool]
 
 
 class Hint(TypedDict):
-    """A hint, and how many the player has left. ``position`` is 1-based."""
+    """A hint, and how many the player has left. ``position`` is 1-based.
+
+    ``group`` is the title of the group whose game the hint is for.
+    """
 
     symbol: str
     position: NotRequired[int]
@@ -156,6 +161,7 @@ class Hint(TypedDict):
     left: int
     mode: str
     in_group: bool
+    group: NotRequired[str]
 
 
 class Vote(Replacing):
@@ -242,10 +248,14 @@ class CountFact(TypedDict):
 
 
 class CoachTip(Replacing):
-    """The number of codes that are still possible, and one fact that is true of all of them."""
+    """The number of codes that are still possible, and one fact that is true of all of them.
+
+    ``group`` is the title of the group whose game the tip is for.
+    """
 
     left: int
     fact: PlaceFact | CountFact | None
+    group: NotRequired[str]
 
 
 class CoachAdvice(TypedDict):

@@ -26,6 +26,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
         for cause in EndReason
         for kind in RoomKind
     ]
+    ends.append(makers.ended(reason="gave_up", you_won=False, by_operator=True))
     crowd = [makers.row(name, n, rank=n + 1, best=600 - n, hints=2) for n in range(100)]
     feed = [makers.line(name, n) for n in range(50)]
     together = {"player_id": None, "players": crowd, "vote": Vote(2, 9), "pages": 3, "page": 2}
@@ -42,6 +43,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
         texts.confirm_guess(makers.SECRET)[0],
         texts.hint("🍎", 1, position=3),
         texts.card(makers.card(timed[0], hints=HINTS, day="2026-11-29"), makers.NOON).text,
+        texts.notice("hint", {"symbol": "🍎", "position": 3, "left": 1, "in_group": True, "group": name}),
         texts.hint_in_private(),
         *(texts.hint_needs_start(bot) for bot in ("codemojex_bot", None)),
         *(texts.vote(votes, 30) for votes in (1, 21)),

@@ -12,6 +12,8 @@ hint-left =
         [1] You have one more hint.
        *[other] You have { $n } more hints.
     }
+# Above a hint or a coach's tip for a group's game, which arrives in the private chat.
+hint-group = 👥 For the game in <b>{ $title }</b>:
 hint-private = 💡 I've sent you the hint in our private chat.
 hint-start-first = 💡 I send hints privately. Open { $bot } and tap Start, then ask again here. You haven't used a hint.
 hint-start-first-nameless = 💡 I send hints privately. Open a chat with me and tap Start, then ask again here. You haven't used a hint.

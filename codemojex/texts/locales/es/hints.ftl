@@ -11,6 +11,7 @@ hint-left =
         [1] Te queda una pista.
        *[other] Te quedan { $n } pistas.
     }
+hint-group = 👥 Para la partida de <b>{ $title }</b>:
 hint-private = 💡 Te envié la pista por privado.
 hint-start-first = 💡 Doy las pistas por privado. Abre { $bot }, toca Iniciar y vuelve a pedirla aquí. No gastaste ninguna pista.
 hint-start-first-nameless = 💡 Doy las pistas por privado. Abre un chat conmigo, toca Iniciar y vuelve a pedirla aquí. No gastaste ninguna pista.

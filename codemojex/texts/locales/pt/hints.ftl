@@ -12,6 +12,7 @@ hint-left =
         [1] Você tem mais uma dica.
        *[other] Você tem mais { $n } dicas.
     }
+hint-group = 👥 Para o jogo em <b>{ $title }</b>:
 hint-private = 💡 Mandei a dica no seu privado.
 hint-start-first = 💡 Eu mando as dicas no privado. Abra { $bot }, toque em Iniciar e peça de novo aqui. Você não gastou nenhuma dica.
 hint-start-first-nameless = 💡 Eu mando as dicas no privado. Abra um chat comigo, toque em Iniciar e peça de novo aqui. Você não gastou nenhuma dica.
