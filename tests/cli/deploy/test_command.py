@@ -193,9 +193,13 @@ def test_bad_arguments_and_variables_change_nothing(server):
 
 
 @pytest.mark.parametrize(
-    ("owners", "name"), [((env_file, install), "replace_settings_file"), ((Machine,), "write")]
+    ("owners", "name", "words"),
+    [
+        ((env_file, install), "replace_settings_file", PUBLIC),  # only a domain changes the settings
+        ((Machine,), "write", ["--yes"]),
+    ],
 )
-def test_a_write_that_keeps_failing_is_not_reported_as_a_change(server, monkeypatch, owners, name):
+def test_a_write_that_keeps_failing_is_not_reported_as_a_change(server, monkeypatch, owners, name, words):
     def refuse(*_):
         raise CommandError("Read-only file system")
 
@@ -203,7 +207,7 @@ def test_a_write_that_keeps_failing_is_not_reported_as_a_change(server, monkeypa
         monkeypatch.setattr(owner, name, refuse)
     before = server.snapshot()
 
-    assert "All changes were undone" in server.deploy(*PUBLIC, code=1)  # a domain also changes the settings
+    assert "All changes were undone" in server.deploy(*words, code=1)
     assert server.snapshot() == before
 
 
