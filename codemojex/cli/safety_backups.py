@@ -1,4 +1,4 @@
-"""The backups that a command takes before it destroys data. The rotation of daily backups never deletes them."""
+"""The backups that a command takes before it destroys data. See `store.safety_copies` for when they are deleted."""
 
 from __future__ import annotations
 
@@ -9,9 +9,10 @@ from pathlib import Path
 from codemojex.cli import echo
 from codemojex.cli.undo import describe_undo
 from codemojex.config.settings import Settings
-from codemojex.store import backups
-from codemojex.store.backups.access import sqlite_path
+from codemojex.store import backups, safety_copies
+from codemojex.store.backups.access import sqlite_path, transaction
 from codemojex.store.urls import database_url
+from codemojex.store.usage import read_usage
 
 
 def back_up_before(action: str, settings: Settings, url: str, label: str) -> Path:
@@ -31,6 +32,10 @@ def back_up_before(action: str, settings: Settings, url: str, label: str) -> Pat
         raise backups.Unwritable(
             f"The {action} needs a backup, so nothing was changed. {error} To use another folder, set BACKUP_DIR."
         ) from None
+    with transaction(database_url(url)) as tx:
+        owner = read_usage(tx, count_up_to=1).bot_id
+    if owner == settings.bot_id:  # this bot's daily backups cannot replace a copy of another bot's game
+        safety_copies.label(file, owner)
     return file
 
 

@@ -24,12 +24,12 @@ from codemojex.config.advice import OTHER_BOT_ADVICE
 from codemojex.config.errors import CommandError
 from codemojex.config.settings import Settings
 from codemojex.process.connections import open_database_at, read_database_usage
-from codemojex.store import deployment
+from codemojex.store import deployment, safety_copies
 from codemojex.store.clock import database_time
 from codemojex.store.errors import MalformedDatabaseUrl, StoreError
 from codemojex.store.usage import Usage
 from codemojex.upkeep.backups.catalog import Catalog, Entry, catalog_file, read_catalog, source_name
-from codemojex.upkeep.backups.status import backup_folders
+from codemojex.upkeep.backups.status import backup_folders, safety_copy_folders
 
 # How long a database that is in use waits for its catalog, which may be on a network mount that hangs.
 _CATALOG_TIMEOUT_S = 10.0
@@ -134,6 +134,8 @@ async def allow_new_game(settings: Settings) -> list[Path]:
     folders = list(_read_catalogs(backup_folders(settings), settings.bot_id))
     for folder in folders:
         catalog_file(folder, str(settings.bot_id)).unlink(missing_ok=True)
+    if settings.bot_id is not None:
+        safety_copies.keep_all(safety_copy_folders(settings), settings.bot_id)
     return folders
 
 

@@ -238,6 +238,11 @@ class Store:
             await self._log.sync()
         return result
 
+    async def erase_remnants(self, *, rebuild: bool) -> None:
+        """Erase what SQLite's files still hold of deleted rows; see `WriteAheadLog.truncate`."""
+        if self._log:
+            await self._log.truncate(rebuild=rebuild)
+
     async def aclose(self) -> None:
         """Close every connection. The store can be used again; it then opens new ones."""
         await self._stalled_sessions.aclose()

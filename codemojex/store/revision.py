@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from sqlalchemy import URL, Connection, Engine, create_engine, event, inspect, text
 from sqlalchemy.exc import DBAPIError
 
-from codemojex.store import old_processes, postgres, version_table
+from codemojex.store import old_processes, postgres, safety_copies, version_table
 from codemojex.store.engine import Store, translate_error
 from codemojex.store.errors import SchemaAhead, SchemaBehind, SchemaError, SchemaMissing, StoreDown, TryAgain
 from codemojex.store.indexes import (
@@ -29,6 +29,7 @@ from codemojex.store.indexes import (
 from codemojex.store.schema import metadata
 from codemojex.store.sqlite import begin, copy, prepare
 from codemojex.store.urls import database_url, display_url
+from codemojex.store.usage import read_usage
 from codemojex.store.version_table import LAST_SINGLE_COLUMN_REVISION, Stamp, read_revision
 
 if TYPE_CHECKING:
@@ -367,7 +368,7 @@ def _upgrade(connection: Connection, target: URL, tz: str, is_backed_up: bool) -
         )
     if current_revision is not None and current_revision != head():
         require_known(target, current_revision)
-        copy_note = "" if is_backed_up else _copy_before_change(target, current_revision)
+        copy_note = "" if is_backed_up else _copy_before_change(connection, target, current_revision)
     created_tables = create_omitted_tables(connection, tz)
     if current_revision is None and connection.dialect.name == "sqlite":
         _make_tables(connection)
@@ -407,7 +408,7 @@ def create_omitted_tables(connection: Connection, tz: str = "UTC") -> list[str]:
     return sorted(absent_names.intersection(inspect(connection).get_table_names()))
 
 
-def _copy_before_change(target: URL, current_revision: str) -> str:
+def _copy_before_change(connection: Connection, target: URL, current_revision: str) -> str:
     """Copy a SQLite file before its schema changes, and return a sentence that names the copy."""
     if target.get_backend_name() != "sqlite":
         return ""
@@ -421,6 +422,7 @@ def _copy_before_change(target: URL, current_revision: str) -> str:
         Path(partial_path).replace(path)
     finally:
         Path(partial_path).unlink(missing_ok=True)
+    safety_copies.label(Path(path), read_usage(connection, count_up_to=1).bot_id)
     return f" A copy from before the change is kept in {path}."
 
 

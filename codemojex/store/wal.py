@@ -36,6 +36,8 @@ _CHECKPOINT_RETRY_BYTES = 1024 * 1024  # how much the log must grow before a che
 _READER_WAIT_S = 0.1
 _READER_POLL_INTERVAL_S = 0.002
 _THREAD_COUNT = 4
+_TRUNCATE_ATTEMPTS = 3
+_MAX_REBUILT_BYTES = 32 * 1024 * 1024  # rebuilding this much blocks writers for a fraction of a second
 
 _fsync = partial(durability.sync, data_only=True)
 
@@ -112,6 +114,22 @@ class WriteAheadLog:
             await asyncio.get_running_loop().run_in_executor(self._threads, self._sync, file)
         self.check()
 
+    async def truncate(self, *, rebuild: bool) -> None:
+        """Empty the log, which holds earlier versions of pages. This fails silently under a reader such as a backup.
+
+        Args:
+            rebuild: first rebuild the database, if it is small. Even with `secure_delete`, a row that SQLite has moved
+                to another page can leave a copy in the unused part of the old one.
+
+        Raises:
+            StoreDown: the database is locked or cannot be written.
+        """
+        try:
+            async with self._write_lock:
+                await asyncio.get_running_loop().run_in_executor(self._threads, self._truncate, rebuild)
+        except (sqlite3.Error, OSError) as error:
+            raise StoreDown(f"Cannot empty {self._path}: {error}.") from error
+
     def check(self) -> None:
         """Raise `StoreDown` if an earlier sync has failed.
 
@@ -174,6 +192,28 @@ class WriteAheadLog:
                 event_key="database.checkpoint_failed",
                 error=str(error),
             )
+
+    def _truncate(self, rebuild: bool) -> None:
+        # A TRUNCATE checkpoint is as unsafe as a RESTART one. Instead, the first commit after a complete checkpoint
+        # starts the log again, and cuts it to the size limit of its own connection.
+        with self._connect() as connection:
+            connection.isolation_level = None
+
+            def execute(statement: str) -> sqlite3.Cursor:
+                return retry_while_busy(partial(connection.execute, statement), BUSY_TIMEOUT_MS)
+
+            for pragma in ("wal_autocheckpoint = 0", "journal_size_limit = 0", "temp_store = MEMORY"):
+                execute(f"PRAGMA {pragma}")
+            ((page_size, page_count, version),) = execute(
+                "SELECT * FROM pragma_page_size, pragma_page_count, pragma_user_version"
+            )
+            if rebuild and page_size * page_count <= _MAX_REBUILT_BYTES:
+                execute("VACUUM")
+            for _ in range(_TRUNCATE_ATTEMPTS):  # another process may write or read between the two steps
+                self._checkpoint()
+                execute(f"PRAGMA user_version = {version}")  # this changes nothing, but writes one page
+                if os.stat(self._path).st_size < 2 * page_size:
+                    return
 
     def _connect(self) -> closing[sqlite3.Connection]:
         return closing(connect(f"{self._database.as_uri()}?mode=rw", timeout=0, uri=True))

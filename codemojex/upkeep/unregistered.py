@@ -74,6 +74,14 @@ def erase_later(tx: Connection, player_id: int, now: datetime) -> None:
     once.record_if_new(tx, player_id, _FORGOTTEN_SUBJECT, now)
 
 
+async def erase_forgotten(store: Store) -> bool:
+    """Do now what `erase_later` has asked for, except where a message is pending. Return whether anyone was erased."""
+    chat_ids, deferred_ids = await store.read(_find_forgotten), set()
+    for chunk in chunks(chat_ids, _PEOPLE_PER_TRANSACTION):
+        deferred_ids |= await store.transact(partial(_erase, chat_ids=chunk))
+    return len(deferred_ids) < len(chat_ids)
+
+
 def _find_forgotten(tx: Connection) -> list[int]:
     return list(tx.scalars(select(told_once.c.chat_id).where(_IS_FORGOTTEN_RECORD)))
 

@@ -118,6 +118,11 @@ class ServerFolder:
         """
         return sum(_truncate_zeros(file) for file in self.data.glob("*.aof"))
 
+    def remove_temp_files(self) -> None:
+        """Delete the copies of the data that a killed rewrite has left behind. Requires the server lock."""
+        for file in self.path.glob("temp-rewriteaof-*.aof"):
+            file.unlink(missing_ok=True)
+
     def quarantine_data(self) -> Path | None:
         """Rename the data folder so that the server starts empty. Return its new path, or None if it is missing."""
         quarantine_path = self.data.with_name(f"{self.data.name}.unreadable-{time.strftime('%Y%m%dT%H%M%S')}")

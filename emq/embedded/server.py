@@ -325,6 +325,7 @@ class EmbeddedServer:
 
     async def _start(self, lock: int) -> Child:
         """Start a server with the existing data. If that fails and ``may_start_empty`` is set, start it empty."""
+        self._folder.remove_temp_files()
         if truncated_bytes := self._folder.truncate_trailing_zeros():
             log.warning(
                 "truncated %d unwritten bytes in %s, probably left by a power failure",

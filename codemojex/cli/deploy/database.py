@@ -23,7 +23,7 @@ class DatabaseChange:
 
     Attributes:
         undo_revision: the revision to downgrade to if the service returns to its fallback.
-        backup_file: None if the schema stays as it is. The rotation of daily backups never deletes the file.
+        backup_file: None if the schema stays as it is.
         is_shared: the database is on a server, which other machines may also use.
     """
 

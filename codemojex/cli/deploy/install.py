@@ -26,7 +26,7 @@ from codemojex.cli.deploy.plan import Plan, Site
 from codemojex.cli.deploy.unit import on_trial
 from codemojex.config.env_file import EnvFileError, replace_settings_file
 from codemojex.config.errors import CommandError
-from codemojex.store import backups, revision
+from codemojex.store import backups, revision, safety_copies
 from codemojex.store.errors import StoreError
 from codemojex.store.heartbeats import ProcessState, release_number
 
@@ -155,6 +155,7 @@ class Installation:
         if change.backup_file:
             echo(f"Backing up the database to {change.backup_file} …")
             backups.back_up(self._plan.settings.store_url, change.backup_file, require_pg_dump=False)
+            safety_copies.label(change.backup_file, self._plan.settings.bot_id)
 
     def _migrate(self, change: DatabaseChange) -> None:
         settings = self._plan.settings

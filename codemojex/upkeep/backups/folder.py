@@ -7,6 +7,7 @@ import fcntl
 import itertools
 import os
 import shutil
+from collections.abc import Iterable
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import BinaryIO
@@ -14,6 +15,7 @@ from typing import BinaryIO
 import structlog
 
 from codemojex import durability
+from codemojex.store import safety_copies
 from codemojex.upkeep.backups.catalog import Catalog, Entry, catalog_file, source_name
 
 log = structlog.get_logger(__name__)
@@ -91,8 +93,20 @@ class BackupFolder:
                 (self.path / entry.name).unlink(missing_ok=True)
                 catalog.backups.remove(entry)
             except OSError as error:  # this must not prevent new backups
-                log.warning("cannot delete an old backup", event_key="backup.delete_failed", error=str(error))
+                _log_undeletable(error)
         self.save(catalog)
+
+    def rotate_safety_copies(
+        self, folders: Iterable[Path], catalog: Catalog, kept: int, now: datetime
+    ) -> None:
+        """Delete the bot's safety copies in these folders that are older than ``kept`` of its backups."""
+        times = [
+            entry.at for entry in catalog.backups if entry.at <= now
+        ]  # a clock was wrong about the others
+        try:
+            safety_copies.delete_outdated(folders, self._bot_id, times, kept)
+        except OSError as error:
+            _log_undeletable(error)
 
     def _unused_name(self, at: datetime) -> str:
         stem = f"codemojex-{self._bot_id}-{at.astimezone(UTC):%Y-%m-%dT%H%M}Z"
@@ -105,3 +119,7 @@ class BackupFolder:
         with contextlib.suppress(OSError):  # some network file systems cannot sync a folder
             durability.sync(descriptor)
         os.close(descriptor)
+
+
+def _log_undeletable(error: OSError) -> None:
+    log.warning("cannot delete an old backup", event_key="backup.delete_failed", error=str(error))

@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 from pathlib import Path
 
 from codemojex.config.settings import Settings
+from codemojex.store.urls import database_url
 from codemojex.upkeep.backups.catalog import INTERVAL, Failure, read_catalog
 
 # Long enough for a large backup, several retries, or another machine to take over.
@@ -67,6 +68,15 @@ def backup_folders(settings: Settings, *, is_bot_known: bool = True) -> list[Pat
     configured = settings.backup_folder if is_bot_known else None
     default = settings.default_backup_folder if settings.database_url is None else None
     return list(dict.fromkeys(filter(None, (configured, default))))
+
+
+def safety_copy_folders(settings: Settings) -> set[Path]:
+    """Return the folders in which the commands put their safety copies; see `store.safety_copies`."""
+    url = database_url(settings.store_url)
+    beside_database = (
+        Path(url.database or "").absolute().parent if url.get_backend_name() == "sqlite" else None
+    )
+    return set(filter(None, (*backup_folders(settings), settings.home.absolute(), beside_database)))
 
 
 def set_fallback_failure(settings: Settings, failure: Failure | None) -> None:
