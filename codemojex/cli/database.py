@@ -226,6 +226,7 @@ def backup(
     settings = load_admin_settings()
     from rich.filesize import decimal
 
+    from codemojex.cli.decisions import save_beside
     from codemojex.process.right_database import require_database
     from codemojex.store import backups
 
@@ -236,6 +237,8 @@ def backup(
     source = _display_name(settings.store_url)
     details = f"{decimal(result.size_bytes)}, schema {result.revision}, players: {result.players:,}"
     lines = [f"Backed up {source} to {file} ({details})."]
+    if decisions_file := save_beside(file, settings):
+        lines.append(f"Keep {decisions_file} with it, so that a restore repeats later deletions and bans.")
     if result.format == "sqlite" and not source.startswith("sqlite"):
         lines.append(
             "pg_dump is unsafe through a connection pooler, so this backup is a SQLite file. "
@@ -272,16 +275,21 @@ def restore(
 ) -> None:
     """Restore the database from a backup. Stop bots and workers first.
 
-    A restore that fails or is interrupted changes nothing. If the database holds the game of another bot than the
-    backup, --replace first saves it as `db downgrade` does.
+    Players who have since been deleted or banned stay so. A restore that fails or is interrupted changes nothing. If
+    the database holds the game of another bot than the backup, --replace first saves it as `db downgrade` does.
     """
     settings = load_admin_settings()
+    from codemojex.cli.decisions import RestoredDecisions
     from codemojex.cli.safety_backups import OtherGame
     from codemojex.process.new_database import prepare_default_database
     from codemojex.store import backups, revision
 
     prepare_default_database(settings)
-    other_game = OtherGame("restore", settings, settings.store_url)
+    other_game, decisions = (
+        OtherGame("restore", settings, settings.store_url),
+        RestoredDecisions(file, settings),
+    )
+    decisions.prepare()
     result = backups.restore(
         settings.store_url,
         file,
@@ -300,6 +308,7 @@ def restore(
         lines.append(f"The previous database was damaged. Its files were moved to {result.damaged_files}.")
     if needs_upgrade := result.revision != revision.head():
         lines.append("Run `codemojex db upgrade` next, unless you are rolling back to an older release.")
+    lines += decisions.finish(needs_upgrade=needs_upgrade)
     if result.maintenance:
         lines.append(
             "Maintenance mode is on, as it was when the backup was made. "

@@ -144,6 +144,7 @@ def export(
 @app.command()
 def forget(name: Name, yes: Yes = False, as_json: Json = False) -> None:
     """Ask the bot to delete a player's data and notify them, as `/privacy forget` does."""
+    from codemojex.cli.decisions import merge_now
     from codemojex.play.people.players import known_player
     from codemojex.play.privacy.requests import PrivacyRequest, RequestKind, ask
     from codemojex.texts import texts_in
@@ -162,6 +163,7 @@ def forget(name: Name, yes: Yes = False, as_json: Json = False) -> None:
         typer.confirm(f"Permanently delete all data of player {player}?", abort=True, err=as_json)
     if not transact(record_request):
         raise CommandError(f"There is no player {player}.")
+    merge_now()
     message = f"The bot will delete the data of player {player} within seconds, or at its next start."
     show_result(as_json, message, player=player, requested=True)
 
@@ -169,6 +171,7 @@ def forget(name: Name, yes: Yes = False, as_json: Json = False) -> None:
 @app.command()
 def ban(name: Name, as_json: Json = False) -> None:
     """Ban a player and hide them from leaderboards. They are notified once."""
+    from codemojex.cli.decisions import merge_now
     from codemojex.play.people import access, players
     from codemojex.play.people.pseudonyms import mark_of
 
@@ -177,6 +180,7 @@ def ban(name: Name, as_json: Json = False) -> None:
     is_new_ban, is_known_player = transact(
         lambda tx, now: (access.ban(tx, player, mark, now), players.is_known(tx, player))
     )
+    merge_now()
     message = f"Banned player {player}." if is_new_ban else f"Player {player} is already banned."
     show_result(as_json, message, player=player, banned=True, changed=is_new_ban)
     if not is_known_player:
@@ -186,6 +190,7 @@ def ban(name: Name, as_json: Json = False) -> None:
 @app.command()
 def unban(name: Name, as_json: Json = False) -> None:
     """Lift a ban and restore the player to leaderboards."""
+    from codemojex.cli.decisions import merge_now
     from codemojex.play.people import access
     from codemojex.play.people.pseudonyms import mark_of
 
@@ -193,6 +198,7 @@ def unban(name: Name, as_json: Json = False) -> None:
     mark = mark_of(player, read_admin_settings().token().encode())
     if not transact(lambda tx, _: access.unban(tx, player, mark)):
         raise CommandError(f"Player {player} is not banned.")
+    merge_now()
     show_result(as_json, f"Unbanned player {player}.", player=player, banned=False, changed=True)
 
 
@@ -200,7 +206,7 @@ def unban(name: Name, as_json: Json = False) -> None:
 def bans(limit: Limit = 50, as_json: JsonLines = False) -> None:
     """List bans, newest first.
 
-    A player whose data was deleted, or who never messaged the bot, is listed without an ID.
+    A player whose data was deleted, or who never messaged the bot, is listed without a name.
     """
     from codemojex.monitoring.queries.player_lookup import list_bans
 

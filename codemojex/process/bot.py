@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncIterator, Callable, Iterable
 from dataclasses import replace
 from functools import partial
 
@@ -49,9 +49,11 @@ from codemojex.upkeep.backups.folder import BackupFolder
 from codemojex.upkeep.backups.lease import BackupLease
 from codemojex.upkeep.backups.scheduler import BackupScheduler
 from codemojex.upkeep.daily_check.scheduler import DailyCheck
+from codemojex.upkeep.decisions.keeper import DecisionKeeper
 from codemojex.upkeep.memberships import MembershipRenewer
 from codemojex.upkeep.outage_notices import OutageNotifier
 from codemojex.upkeep.privacy_requests import PrivacyWorker
+from codemojex.upkeep.scrubber import Scrubber
 from emq import mint
 
 log = structlog.get_logger(__name__)
@@ -84,13 +86,23 @@ async def open_telegram_parts(
     if not bot:
         return [], outbound
     await publish_profile(telegram, app.store, polls=settings.webhook_url is None, app_url=_button_url(app))
-    runner, parts = _bot_parts(app, telegram, await _open_source(stack, settings))
+    keeper = DecisionKeeper(app.store, settings, telegram.id, app.clock)
+    scrubber = Scrubber(app.store, app.guess_lanes, app.queue if settings.redis_url is None else None)
+
+    def on_deletion(player_id: int) -> None:
+        keeper.wake()
+        scrubber.note_deletion(player_id)
+
+    runner, parts = _bot_parts(app, telegram, await _open_source(stack, settings), on_deletion)
+    if not app.overrides.simulated:
+        await keeper.prepare()
+        parts += [Part("decisions", keeper.run, keeper.stop), Part("scrubber", scrubber.run, scrubber.stop)]
     if settings.miniapp_url is not None:
         from codemojex.process.miniapp import open_miniapp
 
         # The Mini App stops first, so that `Bursts` can still enqueue the guesses from its last requests.
         parts = [*await open_miniapp(stack, app, runner, telegram), *parts]
-    return [*_daily_parts(app, telegram.id), *parts], outbound
+    return [*_daily_parts(app, telegram.id, keeper), *parts], outbound
 
 
 async def check_owner(store: Store, bot: Bot) -> None:
@@ -135,7 +147,9 @@ def _outbound_parts(app: App, bot: Bot) -> list[Part]:
     ]
 
 
-def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner, list[Part]]:
+def _bot_parts(
+    app: App, bot: Bot, source: UpdateSource | None, on_deletion: Callable[[int], None]
+) -> tuple[Runner, list[Part]]:
     """Return the process's runner and the parts of the bot. If ``source`` is None, the bot uses a webhook."""
     settings, notifier = app.settings, app.notifier
 
@@ -153,7 +167,9 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner,
     answers = CallbackAnswers(bot)
     outage_notifier = OutageNotifier(app.store, app.bursts.is_troubled, wake_chats, app.clock)
     rules = _build_rules(app)
-    privacy_worker = PrivacyWorker(app.store, app.announce, rules.mark, settings.daily_tz, app.clock)
+    privacy_worker = PrivacyWorker(
+        app.store, app.announce, rules.mark, settings.daily_tz, app.clock, on_deletion
+    )
     coach_requests = CoachRequests(GuessLanes(app.queue, settings.coach_queue), app.store)
 
     def wake() -> None:
@@ -196,7 +212,7 @@ def _build_entry(app: App, bot: Bot, intake: Intake, source: UpdateSource | None
     return entry
 
 
-def _daily_parts(app: App, bot_id: int) -> list[Part]:
+def _daily_parts(app: App, bot_id: int, keeper: DecisionKeeper) -> list[Part]:
     """Build the parts that check the data and, if backups are on, take them."""
     settings, database_file = app.settings, app.store.file
     if app.overrides.simulated:
@@ -211,7 +227,7 @@ def _daily_parts(app: App, bot_id: int) -> list[Part]:
     folder = BackupFolder(settings.backup_folder, bot_id)
     read_written_at = partial(app.store.read, deployment.written_at)
     scheduler = BackupScheduler(
-        settings, folder, database_file, app.clock, read_written_at, lease, check.check
+        settings, folder, database_file, app.clock, read_written_at, lease, check.check, keeper.wake
     )
     return [*parts, Part("backups", scheduler.run, scheduler.stop)]
 

@@ -115,8 +115,8 @@ players = Table(
     Column("reports_ignored", Integer, nullable=False, server_default=text("0")),
 )
 
-# Bans, which remain after a player's data is deleted. `mark` is a keyed hash of the player's id, as in `pseudonyms`;
-# see play/admission/gate.py.
+# Bans, which remain after a player's data is deleted. Each has two rows: `mark` is a keyed hash of the player's id, as
+# in `pseudonyms`, and in the other row the id, a colon and the start of that hash; see play/people/access.py.
 bans = Table(
     "bans",
     metadata,
@@ -706,7 +706,8 @@ heartbeats = Table(
     Column("seen_at", UtcDateTime, nullable=False),
 )
 
-# Small values that the checks and alerts of all processes share; see store/monitor_state.py.
+# Small values that the checks and alerts of all processes share; see store/monitor_state.py. This table also holds
+# the records of deletions and bans; see play/people/decisions.py.
 monitor_state = Table(
     "monitor_state",
     metadata,

@@ -51,6 +51,7 @@ class PrivacyWorker:
         announce: tells the notifier that the given notices are ready to send.
         mark: computes the keyed hash that identifies a forgotten player; see `pseudonyms`.
         tz: DAILY_TZ.
+        on_deletion: receives the player's id when a deletion begins, and again when it is complete. It must not block.
     """
 
     def __init__(
@@ -60,12 +61,14 @@ class PrivacyWorker:
         mark: Callable[[int], str],
         tz: str,
         clock: Callable[[], datetime] = machine_time,
+        on_deletion: Callable[[int], None] = lambda _: None,
     ) -> None:
         self._store = store
         self._announce = announce
         self._mark = mark
         self._tz = tz
         self._clock = clock
+        self._on_deletion = on_deletion
         self._stop = asyncio.Event()
         self._wakeup = asyncio.Event()
         self._failed_at: dict[tuple[int, str], float] = {}
@@ -155,6 +158,8 @@ class PrivacyWorker:
     async def _forget(self, request: PrivacyRequest) -> None:
         """Delete the next page of a player's data, or finish the deletion if little remains."""
         now = self._clock()
+        if not request.rows:
+            self._on_deletion(request.player_id)
 
         def delete_page(tx: Connection) -> list[NoticeRef]:
             player = players.known_player(tx, request.player_id)
@@ -169,7 +174,9 @@ class PrivacyWorker:
             confirmation = kinds.TEXT.to(player.id, {"text": request.answer})
             return [*forget_result.notices, *outbox.write_many(tx, mint, now, [confirmation])]
 
-        self._announce(await self._throttle(self._store.transact(delete_page)))
+        if notices := await self._throttle(self._store.transact(delete_page)):  # only the last page has any
+            self._announce(notices)
+            self._on_deletion(request.player_id)
 
     async def _throttle(self, work: Awaitable[Any]) -> Any:
         """Await ``work``, then pause for a multiple of the time that it took."""

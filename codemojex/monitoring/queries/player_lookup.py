@@ -10,8 +10,9 @@ from datetime import datetime
 
 from sqlalchemy import Connection, select
 
+from codemojex.play.people.access import stored_bans
 from codemojex.play.people.pseudonyms import mark_of
-from codemojex.store.schema import AnyRow, bans, players
+from codemojex.store.schema import AnyRow, players
 
 _PAGE_SIZE = 5_000
 _SELECT_PLAYERS = select(*players.c["id", "first_name", "last_name", "username", "seen_at", "banned_at"])
@@ -42,7 +43,7 @@ class FoundPlayer:
 
 @dataclass(frozen=True, slots=True)
 class Ban:
-    """A ban. ``player`` is None if only a keyed hash is stored, because the player is not in the database."""
+    """A ban. An unknown player has no ``name``, and no id either if an earlier release stored only a hash of it."""
 
     player: int | None
     name: str | None
@@ -73,18 +74,19 @@ def find_players(tx: Connection, query: str, limit: int) -> list[FoundPlayer]:
 
 
 def list_bans(tx: Connection, key: bytes | None, limit: int) -> list[Ban]:
-    """Return the bans, newest first. ``key`` is the bot token, with which banned ids are hashed."""
-    marks = {row.mark: row.banned_at for row in tx.execute(select(bans))}
-    all_bans, ban_times = [], set()
+    """Return the bans, newest first. ``key`` is the bot token, with which an earlier release hashed the banned ids."""
+    stored = stored_bans(tx)
+    by_id = {id: Ban(id, None, None, at) for id, _, at in stored if id is not None}
+    marks = {mark: at for id, mark, at in stored if id is None}
     for row in _all_players(tx):
         marked_at = marks.pop(mark_of(row.id, key), None) if key and marks else None
-        if banned_at := marked_at or row.banned_at:
-            all_bans.append(Ban(row.id, _full_name(row), row.username, banned_at))
-            ban_times.add(row.banned_at)
+        if banned_at := by_id[row.id].banned_at if row.id in by_id else marked_at or row.banned_at:
+            by_id[row.id] = Ban(row.id, _full_name(row), row.username, banned_at)
     # List the remaining hashes without a player. A hash made with an earlier bot token matches no id, so its player may
     # already be listed above; skip the hash if a listed player has the same ban time.
-    all_bans += [Ban(None, None, None, at) for at in marks.values() if at not in ban_times]
-    return heapq.nlargest(limit, all_bans, key=lambda ban: ban.banned_at)
+    ban_times = {ban.banned_at for ban in by_id.values()}
+    unknown = [Ban(None, None, None, at) for at in marks.values() if at not in ban_times]
+    return heapq.nlargest(limit, [*by_id.values(), *unknown], key=lambda ban: ban.banned_at)
 
 
 def _all_players(tx: Connection) -> Iterator[AnyRow]:

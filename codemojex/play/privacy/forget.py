@@ -35,7 +35,8 @@ from codemojex.play.daily import contestants
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import kinds, once, outbox
 from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef, dump_data
-from codemojex.play.people import pseudonyms, sightings
+from codemojex.play.people import access, decisions, pseudonyms, sightings
+from codemojex.play.people.decisions import Deletion
 from codemojex.play.people.players import Player
 from codemojex.play.privacy import live_messages
 from codemojex.play.rooms.games import EndReason
@@ -47,6 +48,7 @@ from codemojex.store.predicates import IS_CLOSED, IS_OPEN, is_not_about_a_guess
 from codemojex.store.schema import (
     NOT_FOR_CHAT_OWNER,
     AnySelect,
+    broadcasts,
     cards,
     challenges,
     coachings,
@@ -229,6 +231,16 @@ _DELETED_GAME_TABLES = (pins, notes)
 # deleted by cascade with the `players` row.
 _OTHER_DELETED_TABLES = (members, entrants, seasons, requests, days, reminders)
 
+# A broadcast keeps the id of the last player that it has reached. The previous player marks the same position.
+_PREVIOUS_PLAYER_ID = select(func.max(players.c.id)).where(
+    players.c.id > 0, players.c.id < bindparam("player")
+)
+_MOVE_BROADCAST_CURSORS = (
+    update(broadcasts)
+    .where(broadcasts.c.after == bindparam("player"))
+    .values(after=func.coalesce(_PREVIOUS_PLAYER_ID.scalar_subquery(), 0))
+)
+
 
 def _erase_game_rows(
     tx: Connection, is_erased: Callable[[Table], ColumnElement[bool]], params: Mapping[str, Any]
@@ -248,7 +260,7 @@ def _create_pseudonym(tx: Connection, now: datetime) -> int:
 
 
 def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint, tz: str) -> ForgottenPlayer:
-    """Forget a person, so that no row of any table holds their id, name or settings.
+    """Forget a person, so that no row of any table holds their name or settings, and only a ban holds their id.
 
     Their solo game is given up. Shared games, open or finished, keep their guesses under a pseudonym. Rows that the
     caller writes afterwards, such as a confirmation, are erased by `upkeep.unregistered` once they are sent.
@@ -278,6 +290,9 @@ def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint,
     refs += live_messages.redraw(tx, open_game_ids, pseudonym_id, now, mint)
     erase_traces(tx, player.id)
     sightings.forget(tx, mark)
+    access.keep_ban(tx, player.id, mark)
+    decisions.record(tx, [Deletion.of(player.id, player.created_at)])
+    tx.execute(_MOVE_BROADCAST_CURSORS, {"player": player.id})
     tx.execute(delete(players).where(players.c.id == player.id))
     changes.note(tx, changes.player(player.id))
     return ForgottenPlayer([ref for ref in refs if ref.chat_id != player.id])

@@ -14,7 +14,9 @@ from sqlalchemy import ColumnElement, Connection, delete, exists, select, update
 
 from codemojex.play.outbox import kinds, outbox, payloads
 from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef
-from codemojex.store.schema import AnyRow, notices, requests
+from codemojex.play.people import decisions
+from codemojex.play.people.decisions import Deletion
+from codemojex.store.schema import AnyRow, notices, players, requests
 from codemojex.store.statements import upsert
 
 
@@ -55,6 +57,9 @@ def ask(tx: Connection, request: PrivacyRequest, now: datetime) -> PrivacyReques
             "asked_at": now,
         }
         tx.execute(upsert(tx.dialect.name, requests).on_conflict_do_nothing(), values)
+    if request.kind is RequestKind.FORGET:  # a restore must not undo even a deletion that has not begun
+        created_at = tx.execute(select(players.c.created_at).where(players.c.id == request.player_id))
+        decisions.record(tx, [Deletion.of(request.player_id, created_at.scalar_one())])
     return existing_request
 
 

@@ -22,7 +22,7 @@ from codemojex.upkeep.backups import snapshot
 from codemojex.upkeep.backups.catalog import INTERVAL, Catalog, Failure, source_name
 from codemojex.upkeep.backups.folder import BackupFolder
 from codemojex.upkeep.backups.lease import BackupLease
-from codemojex.upkeep.backups.status import set_fallback_failure
+from codemojex.upkeep.backups.status import safety_copy_folders, set_fallback_failure
 from codemojex.upkeep.child import WorkFailed
 
 log = structlog.get_logger(__name__)
@@ -48,6 +48,7 @@ class BackupScheduler:
         read_written_at: returns the time that the database has last recorded.
         lease: coordinates several machines. Processes that share a folder need only its lock.
         on_damage: called if a copy is damaged, to find out whether the database or the backup's disk is at fault.
+        on_check: called at each check, once the folder exists.
     """
 
     def __init__(
@@ -59,6 +60,7 @@ class BackupScheduler:
         read_written_at: Callable[[], Awaitable[datetime | None]],
         lease: BackupLease | None = None,
         on_damage: Callable[[], Awaitable[object]] | None = None,
+        on_check: Callable[[], None] = lambda: None,
     ) -> None:
         self._settings = settings
         self._folder = folder
@@ -68,6 +70,7 @@ class BackupScheduler:
         self._source = source_name(settings.store_url)
         self._lease = lease
         self._on_damage = on_damage
+        self._on_check = on_check
         self._succeeded_at_s = -_MIN_SPACING_S
         self._stop = asyncio.Event()
 
@@ -94,6 +97,7 @@ class BackupScheduler:
         delay = _CHECK_INTERVAL
         try:
             lock = await asyncio.to_thread(self._folder.lock)
+            self._on_check()
             if lock is None:
                 return delay
             with lock:
@@ -139,7 +143,9 @@ class BackupScheduler:
         elif published_at := await self._lease.published_at():
             catalog.elsewhere_at = published_at
             catalog.forget_attempts()
-        await asyncio.to_thread(self._folder.rotate, catalog, self._settings.backups_kept)
+        kept, folders = self._settings.backups_kept, safety_copy_folders(self._settings)
+        await asyncio.to_thread(self._folder.rotate, catalog, kept)
+        await asyncio.to_thread(self._folder.rotate_safety_copies, folders, catalog, kept, self._clock())
 
     async def _back_up(self, catalog: Catalog, lock_descriptor: int) -> None:
         folder, at, started_at_s = self._folder, self._clock(), uptime_s()

@@ -1,0 +1,70 @@
+"""One bot's append-only file of decisions. Reading and appending block on the file system and may raise `OSError`."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+from codemojex import durability
+from codemojex.config.settings import Settings
+from codemojex.play.people import decisions
+from codemojex.play.people.decisions import Decision
+
+_HEADER = (
+    "# codemojex applies these deletions and bans again after a restore. Copy this file with the backups."
+)
+
+
+def file_in(folder: Path, bot_id: int) -> Path:
+    """Return the path of a bot's file in a folder. The name is visible, so that it is copied with the backups."""
+    return folder / f"codemojex-{bot_id}-deletions-and-bans.txt"
+
+
+def own_file(settings: Settings, bot_id: int) -> Path:
+    """Return the file beside the daily backups. If they are off, it is in the folder that they would use by default."""
+    return file_in(settings.backup_folder or settings.default_backup_folder, bot_id)
+
+
+def read(file: Path) -> set[Decision]:
+    """Return the decisions in a file. A missing file has none."""
+    try:
+        return _parse(file.read_bytes())
+    except (FileNotFoundError, NotADirectoryError):
+        return set()
+
+
+def append(file: Path, wanted: set[Decision]) -> None:
+    """Add the decisions that a file lacks, and create it if necessary. Its folder must exist.
+
+    Processes need no lock. Each adds its lines in one write, and a line that appears twice does no harm.
+    """
+    with open(file, "a+b", opener=_open_privately) as stream:
+        stream.seek(0)
+        content = stream.read()
+        lines = sorted(decision.line for decision in wanted - _parse(content))
+        if not content:
+            give_to_parent_owner(file)
+            lines.insert(0, _HEADER)
+        elif not lines:
+            return
+        elif not content.endswith(b"\n"):  # a crash has cut the last line short
+            lines.insert(0, "")
+        stream.write("".join(f"{line}\n" for line in lines).encode())
+        stream.flush()
+        durability.sync(stream.fileno())
+
+
+def give_to_parent_owner(path: Path) -> None:
+    """Let the owner of its folder own what root has created, so that a bot under that account can write to it."""
+    if os.geteuid() == 0:
+        parent = path.parent.stat()
+        os.lchown(path, parent.st_uid, parent.st_gid)
+
+
+def _open_privately(path: str, flags: int) -> int:
+    # Root must not follow a link that the bot's account has put in its own folder.
+    return os.open(path, flags | os.O_NOFOLLOW, 0o600)
+
+
+def _parse(content: bytes) -> set[Decision]:
+    return decisions.parse(content.decode(errors="replace").splitlines())
