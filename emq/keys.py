@@ -57,8 +57,8 @@ class Keyspace:
     __slots__ = (
         "active", "base", "cancels", "cron", "dead", "deaths", "declarations", "declared", "events", "gactive",
         "glimit", "gordered", "grate", "groups", "gweight", "hooks", "journal", "lanes", "meta", "outbox", "own_wake",
-        "parents", "paused", "pending", "poison", "queue", "repeat", "resting", "ring", "row", "schedule", "stopping",
-        "turn", "wake",
+        "parents", "paused", "pending", "poison", "projects", "queue", "repeat", "resting", "ring", "row", "schedule",
+        "schedule_owners", "stopping", "turn", "wake",
     )  # fmt: skip
 
     def __init__(self, queue: str) -> None:
@@ -78,7 +78,9 @@ class Keyspace:
         self.cron: str = base + "cron"
         self.declarations: str = base + "declarations"
         self.declared: str = base + "declared:"  # a prefix; append the name of a declaration
+        self.schedule_owners: str = base + "schedule_owners"
         self.journal: str = base + "journal:"  # a prefix
+        self.projects: str = self.journal + "projects"
         self.meta: str = base + "meta"
         self.events: str = base + "events"
         self.ring: str = base + "ring"

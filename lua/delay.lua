@@ -87,7 +87,9 @@ if started == '0' then
 end
 if delay == 0 then
   wake(base)
-else
+elseif not patience then
+  -- Idle workers take tokens in turn. If a patient delay sent one, and the job's promotion another, the same one of two
+  -- workers would get the job back every time. So the next tick finds the due time instead.
   wake_if_first(base, schedule, id)
 end
 return 1

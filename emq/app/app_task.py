@@ -63,7 +63,7 @@ class AppSender(Generic[P, R]):
         if self._transaction is not None:
             return self.prepare(*args, **kwargs).enqueue()
         task, options = self._task, self._options
-        queue, payload = task._queue_of(self._chosen_queue), with_trace(task.arguments.encode(args, kwargs))
+        queue, payload = task._queue_of(self._chosen_queue), with_trace(task._encode(args, kwargs))
         id, duplicate = queue._enqueue(send_one, payload, options, attempts=task.attempts)
         return SyncTaskHandle(queue, id, task, duplicate)
 
@@ -72,7 +72,7 @@ class AppSender(Generic[P, R]):
         if self._transaction is not None:
             return await self.prepare(*args, **kwargs).aenqueue()
         task, options = self._task, self._options
-        queue, payload = task._queue_of(self._chosen_queue), with_trace(task.arguments.encode(args, kwargs))
+        queue, payload = task._queue_of(self._chosen_queue), with_trace(task._encode(args, kwargs))
         id, duplicate = await queue.acall(
             lambda queue: send_one(queue, payload, options, attempts=task.attempts)
         )
@@ -102,6 +102,7 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
         TaskDefinition.__init__(self, function, **options)
         AppSender.__init__(self, self, SendOptions(lane=self.options.lane))
         self.app: App = app
+        self._stamp = app._stamp
         self.queue_name: str = self.options.queue
         self.scheduling: TaskOptions = self.options
         self.must_finish: bool = self.options.finish

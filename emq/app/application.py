@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import os
+import sys
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import AbstractContextManager
 from dataclasses import fields
@@ -21,6 +22,7 @@ from ..keys import Keyspace
 from ..outbox.store import AppOutbox
 from ..support.background import is_async
 from ..support.signatures import signature
+from ..support.stamps import module_stamp
 from .app_task import AppDecorator, AppTask
 from .celery_hints import APP_ATTRIBUTES, TASK_OPTIONS, advice_for, getattr_with
 from .handles import SyncTaskHandle, TaskHandle
@@ -92,6 +94,7 @@ class App:
         if url is not None:
             parse_url(url)
         self._url = url
+        self._stamp = module_stamp(sys._getframe(1).f_globals)
         self._tasks: dict[str, AppTask[..., ..., Any]] = {}
         self._names = TaskNames()
         self._queues: dict[str, sync.Queue] = {}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import inspect
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from functools import cached_property
 from typing import Any, Generic, ParamSpec, TypeVar, cast
 
@@ -13,6 +13,7 @@ from ..errors import MalformedArgument
 from ..ids import mint
 from ..support.background import is_async
 from ..support.signatures import signature
+from ..support.stamps import with_stamp
 from ..support.trace_context import with_trace
 from .arguments import Arguments
 from .job import HeldJob
@@ -36,6 +37,8 @@ class TaskDefinition(Generic[CallParams, EnqueueParams, R]):
         process: whether a worker runs the task in a child process.
         strict: whether an argument is refused instead of converted to its annotated type.
     """
+
+    _stamp = ""
 
     def __init__(self, function: Callable[CallParams, Any], name: str | None = None, **options: Any) -> None:
         if (
@@ -87,16 +90,20 @@ class TaskDefinition(Generic[CallParams, EnqueueParams, R]):
 
         This raises the same exceptions as `payload`.
         """
-        return mint("JOB"), with_trace(self.arguments.encode(args, kwargs))
+        return mint("JOB"), with_trace(self._encode(args, kwargs))
 
     def payload(self, /, *args: EnqueueParams.args, **kwargs: EnqueueParams.kwargs) -> str:
-        """Return the payload of a call, for example to register it as a repeat. It holds no trace context.
+        """Return the payload of a call, for example to register it as a repeat. Any project's worker may run it.
 
         Raises:
             TypeError: the function does not accept these arguments, or an argument is not JSON serializable.
             ValueError: an argument would arrive neither as it is nor converted as its annotation asks.
         """
         return self.arguments.encode(args, kwargs)
+
+    def _encode(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
+        """Return the payload of a call that only this project's workers may run."""
+        return with_stamp(self.arguments.encode(args, kwargs), self._stamp)
 
     def decode_result(self, stored: bytes) -> R:
         """Decode a stored result, such as one from ``job.children()``.

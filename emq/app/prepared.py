@@ -17,6 +17,7 @@ from ..queue.jobs import Queue
 from ..queue.outgoing import Answers, Batch, Outgoing, batch_refusal, send_calls
 from ..queue.send_options import SendOptions
 from ..results import DUPLICATE, ENQUEUED, Refused
+from ..support.stamps import with_stamp
 from ..support.trace_context import with_trace
 from .handles import SyncTaskHandle, TaskHandle
 
@@ -53,7 +54,7 @@ class PreparedCall(Generic[R]):
         self._queue_name = queue or task.queue_name
         self._options = options
         self._transaction = transaction
-        self._payload = with_trace(payload)
+        self._payload = with_trace(with_stamp(payload, task._stamp))
         self._children: tuple[Child, ...] = ()
         self._arguments_end = len(payload) - 1
 

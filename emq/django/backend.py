@@ -23,6 +23,7 @@ from ..queue.outgoing import Outgoing, send_one
 from ..queue.send_options import SendOptions
 from ..queue.validation import to_unix_ms
 from ..support.background import run_now
+from ..support.stamps import with_stamp
 from ..support.trace_context import with_trace
 from ..sync import Producer, Queue
 from . import records
@@ -34,6 +35,7 @@ from .framework import BaseTaskBackend, InvalidTask, TaskResultDoesNotExist, che
 from .isolation import is_testing, private_url
 from .outbox.migrating import check_migration_order
 from .outbox.store import DjangoOutbox
+from .project import project_stamp
 from .results import TaskResult, build_result
 from .task_class import Task
 
@@ -118,8 +120,8 @@ class EmqBackend(_VersionChecked):
         call = Call.of(task, self.alias, *as_sent(path, args, kwargs))
         if run_after is not None and timezone.is_naive(run_after):
             run_after = timezone.make_aware(run_after, timezone.get_default_timezone())
-        payload, attempts = with_trace(call.payload(path)), options_of(task).attempts
-        job_id, url = mint("JOB"), self.active_url
+        payload = with_trace(with_stamp(call.payload(path), project_stamp()))
+        job_id, url, attempts = mint("JOB"), self.active_url, options_of(task).attempts
         options = SendOptions(id=job_id, at_ms=run_after and to_unix_ms(run_after), lane=call.lane)
         job = Outgoing(task.queue_name, job_id, payload, options)
         if self.outbox is None:

@@ -14,6 +14,7 @@ from ..worker.workload import Workload
 from .discovery import log_skipped_modules
 from .framework import task_backends
 from .handler import project_workload
+from .project import PROJECT, project_stamp
 from .schedules import schedules_of
 from .signalling import warn_of_unsent_signals
 
@@ -31,8 +32,10 @@ def __getattr__(name: str) -> Workload:
         logger.handlers = [handler for handler in logger.handlers if handler.name != "console"]
     turn = asyncio.Lock() if kind == "serial_handler" else None
     alias = bytes.fromhex(alias).decode()
+    project_stamp()  # wait for it now, because the worker accepts every job while it is unknown
     return project_workload(
         [task_backends[alias]],
+        project=PROJECT,
         turn=turn,
         declarations=lambda queue: schedules_of(queue, alias),
         log_setup=_log_setup,

@@ -14,6 +14,7 @@ from ..queue.declarations import Declarations
 from ..queue.jobs import Queue
 from .calls import Call
 from .declarations import check_arguments, check_declaration, discover, options_of
+from .project import PROJECT
 
 _EVENT_KEYS = {
     "emq.declarations.registered": "emq.django.schedule_registered",
@@ -52,4 +53,4 @@ def schedules_of(queue: Queue, alias: str) -> Declarations:
         schedule = options_of(task).schedule(call.payload(path))
         schedules.append(replace(schedule, name=prefix + path, lane=call.lane, tz=settings.TIME_ZONE))
     # A schedule that emq 0.4.0 stored is in no list of declarations, so it is recognized by its prefix.
-    return Declarations(queue, schedules, adopts=prefix, log=_Log(logging.getLogger("emq.repeats")))
+    return Declarations(queue, schedules, PROJECT, adopts=prefix, log=_Log(logging.getLogger("emq.repeats")))

@@ -439,7 +439,7 @@ def _unknown_tasks(facts: Facts) -> Iterator[Finding]:
     for task, waited_ms in sorted(facts.unknown.items()):
         message = (
             f"Jobs of task {task_label(task)} in queue {facts.queue} keep coming back, "
-            "because the workers do not know the task or reject its arguments."
+            "because the workers do not know the task, reject its arguments, or belong to another project."
         )
         kind = Kind.UNKNOWN_TASK if waited_ms > t.LASTING_MS else None
         yield Finding(facts.queue, message, "scheduled", kind, task, task=task_label(task))

@@ -116,7 +116,7 @@ def _read_hook(id: str, payload: bytes) -> Hook | None:
         mark = Mark.parse(call["on_dead"])
         Keyspace(mark.queue)
         hook = {"task": mark.task, "on_dead": mark.own_mark} if mark.own_mark else {"task": mark.task}
-        hook |= {name: call[name] for name in ("arguments", "details", "trace") if name in call}
+        hook |= {name: call[name] for name in ("arguments", "details", "project", "trace") if name in call}
         text = json.dumps(hook, ensure_ascii=False, separators=(",", ":")).encode()
         return Hook(mark.queue, id, text, mark.lane and gate_group(mark.lane))
     except (ValueError, LookupError, AttributeError, RecursionError) as error:

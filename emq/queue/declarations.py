@@ -11,15 +11,17 @@ import asyncio
 import logging
 import secrets
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 from ..connection.resp import checked
 from ..errors import ServerRefused
 from ..ids import is_valid
 from ..keys import Keyspace
+from ..support.stamps import read_stamp, with_stamp
 from .jobs import Queue
 from .lanes import set_rate
+from .projects import Project, ScheduleNames
 
 if TYPE_CHECKING:
     from .repeats import Repeat
@@ -142,35 +144,50 @@ class Declarations:
     """The repeats, lane limits and rates that one worker declares for its queue.
 
     Args:
+        project: whose schedules these are. Without one, each schedule has its plain name.
         adopts: a prefix of repeat names. Normally, only a repeat that is in the server's list of declarations can be
             withdrawn. A repeat whose name has this prefix is withdrawn once no worker declares it, even if it is not
             in that list.
 
     Attributes:
         log: the logger for changes and failures.
-        schedules: the declared repeats.
+        schedules: the declared repeats, with the names that they had at the last sync.
         generation: a random value that was stored in the queue before the limits and rates were applied, or empty.
             The worker passes it with each claim. If the server has lost its data since, the value differs and the
             claim is refused, so no job is claimed before its limit has been set again.
     """
 
     def __init__(
-        self, queue: Queue, declared: Sequence[Declaration], *, adopts: str = "", log: Log | None = None
+        self,
+        queue: Queue,
+        declared: Sequence[Declaration],
+        project: Project | None = None,
+        *,
+        adopts: str = "",
+        log: Log | None = None,
     ) -> None:
         self.log: Log = log or logging.getLogger("emq.repeats")
         self._queue = queue
         self._keys = Keyspace(queue.name)
-        self._declared = {declaration.name: declaration for declaration in declared}
+        self._project = project or Project(lambda: ())
+        self._stamps: Sequence[str] = ()
+        self._schedule_names = ScheduleNames(queue, self._project)
+        self._limits = [each for each in declared if not isinstance(each, Schedule)]
+        self._plain_schedules = [each for each in declared if isinstance(each, Schedule)]
         self._adopts = adopts
         self._has_synced = False
         self._are_in_force = False
         self.generation: str = ""
-        self.schedules: list[Schedule] = [each for each in declared if isinstance(each, Schedule)]
+        self.schedules: list[Schedule] = self._plain_schedules
+
+    @property
+    def _declared(self) -> dict[str, Declaration]:
+        declared: list[Declaration] = [*self._limits, *self.schedules]
+        return {declaration.name: declaration for declaration in declared}
 
     def without_schedules(self) -> Declarations:
         """Return a copy that declares only the limits and rates."""
-        limits = [each for each in self._declared.values() if not isinstance(each, Schedule)]
-        return Declarations(self._queue, limits, log=self.log)
+        return Declarations(self._queue, self._limits, log=self.log)
 
     def checks(self, *, renews_schedules: bool) -> list[Entry]:
         """Return the entries with which a heartbeat verifies and renews the declarations, in place of :meth:`sync`.
@@ -178,7 +195,7 @@ class Declarations:
         There are none while the server has declarations that this worker does not make, because only :meth:`sync` can
         withdraw or replace those when they expire. The settings of schedules are left to :meth:`match`.
         """
-        if not self._are_in_force:
+        if not self._are_in_force or self._stamps != self._project.stamps():
             return []
         checks: list[Entry] = [("SCARD", "declarations", "", len(self._declared))]
         for name, declaration in self._declared.items():
@@ -200,7 +217,8 @@ class Declarations:
             ServerRefused, NotSent, Uncertain: some declarations may not have been applied. It is safe to retry.
         """
         self._are_in_force = False
-        generation = await self._read_generation() if len(self.schedules) < len(self._declared) else ""
+        generation = await self._read_generation() if self._limits else ""
+        await self._name_schedules()
         # Wait for all of them, so that the limits are in force before a claim even if a schedule is refused.
         renewed = await asyncio.gather(*map(self._renew, self._declared.values()), return_exceptions=True)
         for outcome in renewed:
@@ -210,6 +228,22 @@ class Declarations:
         if others := await self._names() - self._declared.keys():
             await asyncio.gather(*map(self._withdraw_if_expired, others))
         self._are_in_force = all(renewed) and not others
+
+    async def _name_schedules(self) -> None:
+        """Keep the schedules apart from another project's. A Django project may have learned its stamp only now."""
+        self._stamps = own = self._project.stamps()
+        if not own:
+            return
+        schedules = [
+            each
+            if read_stamp(each.payload.encode())
+            else replace(each, payload=with_stamp(each.payload, own[0]))
+            for each in self._plain_schedules
+        ]
+        names = await self._schedule_names.choose(
+            {each.name: read_stamp(each.payload.encode()) for each in schedules}
+        )
+        self.schedules = [replace(each, name=names[each.name]) for each in schedules]
 
     async def _read_generation(self) -> str:
         meta = self._keys.meta
@@ -292,6 +326,7 @@ class Declarations:
                 await queue.lanes.rate(lane, 0)
             case _:
                 await queue.repeats.cancel(name)
+        await queue.conn.command("HDEL", self._keys.schedule_owners, name)
         await queue.conn.command("SREM", self._keys.declarations, name)
         self.log.warning(
             "withdrew %s in queue %s, because no running worker declares it",

@@ -89,14 +89,14 @@ class _NoHeartbeat(Heartbeat):
 class _LoneWorkload(Workload):
     @classmethod
     def copy_of(cls, workload: Workload) -> Workload:
-        """Return a copy that declares no schedules, and refuses no job in advance."""
+        """Return a copy that declares no schedules, and neither refuses nor leaves a job in advance."""
 
         def limits_of(queue: Queue) -> Declarations | None:
             declarations = workload.declarations(queue)
             return declarations and declarations.without_schedules()
 
         copy = cls(**{field.name: getattr(workload, field.name) for field in fields(workload)})
-        copy.declarations, copy.refusal_for = limits_of, lambda _: None
+        copy.declarations, copy.refusal_for, copy.project = limits_of, lambda _: None, None
         return copy
 
     def relay(self, conn: Connector) -> OutboxRelay | None:

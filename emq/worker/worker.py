@@ -25,6 +25,7 @@ from ..support.background import start_task
 from ..support.loggers import enable_loggers
 from . import handlers
 from .claiming import isolation
+from .claiming.ownership import Ownership
 from .claiming.starter import Starter
 from .claiming.waiting import Waiting
 from .handlers import BatchHandler, EachHandler
@@ -152,10 +153,16 @@ class Worker:
             self._records,
             policies,
         )
+        self._ownership = Ownership(
+            queue,
+            self._workload.project,
+            self._retries,
+            self._completer,
+            self._dispatcher.tally.note_unrunnable,
+        )
         self._outbox_relay: OutboxRelay | None = None
-        declarations = self._workload.declarations(queue)
-        self._declarer = Declarer(queue.name, declarations, self._retries)
-        self._schedules = declarations.schedules if declarations else []
+        self._declarations = self._workload.declarations(queue)
+        self._declarer = Declarer(queue.name, self._declarations, self._retries)
         self._watch_repeats(())
         self._has_started = False
         self._claim_reply_lost = False
@@ -275,7 +282,14 @@ class Worker:
             await asyncio.gather(*(watch(connect) for watch in watches), return_exceptions=True)
 
         self._keeper.start(guard, watch_from_keeper)
-        parts = (self._declarer, self._delivery, self._completer, self._death_reporter, self._publisher)
+        parts = (
+            self._declarer,
+            self._ownership,
+            self._delivery,
+            self._completer,
+            self._death_reporter,
+            self._publisher,
+        )
         watch = watch_cancellations(self._queue, self._dispatcher, self._has_claimed, self._options.lease_ms)
         upkeep = start_task(self._declarer.when_ready(self._maintenance.run))
         helpers = [upkeep, *(start_task(part.run()) for part in parts), start_task(watch)]
@@ -450,6 +464,7 @@ class Worker:
             )
             # Shield the claim, so that an interrupted worker can still read the reply and release the claimed jobs.
             claims, wait_ms = await asyncio.shield(self._claiming)
+            own_claims = await self._ownership.own_among(claims)
             self._claiming = None
         except Closed:
             raise
@@ -465,7 +480,11 @@ class Worker:
         self._waiting.answered_at = time.monotonic()
         self._dispatcher.prefetch.record_round_trip(self._waiting.answered_at - leased_at)
         self._retries.succeeded("claiming")
-        self._dispatch(claims, leased_at)
+        self._dispatch(own_claims, leased_at)
+        if len(own_claims) < len(
+            claims
+        ):  # left jobs take no slot, so nothing else would slow down the claims
+            await self._completer.drained(max_flushes=2)
         return bool(claims)
 
     def _dispatch(self, claims: Sequence[Claim], leased_at: float) -> None:
@@ -551,7 +570,8 @@ class Worker:
         self._watch_repeats(stored)
 
     def _watch_repeats(self, stored: Iterable[Repeat]) -> None:
-        declared = [(each.name, each.payload.encode(), each.lane) for each in self._schedules]
+        schedules = self._declarations.schedules if self._declarations else ()
+        declared = [(each.name, each.payload.encode(), each.lane) for each in schedules]
         self._dispatcher.tally.watch([*declared, *((each.name, each.payload, each.group) for each in stored)])
 
     def _on_settled(self, leases: Sequence[Lease]) -> None:

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from ..queue.connector import Connector
     from ..queue.declarations import Declarations
     from ..queue.jobs import Queue
+    from ..queue.projects import Project
     from ..results import Claim, Unrunnable
     from .handlers import EachHandler
     from .options import JobPolicy
@@ -34,6 +35,7 @@ class Workload:
         run: the handler, which runs the task that a job names.
         policy_for: returns the options of the task that a payload names. It is ``None`` if no task has any.
         apps: the apps that the tasks belong to. Each has the ``url`` of its server.
+        project: whose jobs the worker runs. Without one, it runs every job.
         queues: the queues that the tasks name.
         outbox: returns the table that the worker relays. An app may get it in its lifespan.
         declarations: returns the schedules and limits of a queue.
@@ -56,6 +58,7 @@ class Workload:
     run: EachHandler | None = None
     policy_for: Callable[[bytes], JobPolicy | None] | None = None
     apps: Collection[Any] = ()
+    project: Project | None = None
     queues: Sequence[str] = ()
     outbox: Callable[[], Store | None] = lambda: None
     declarations: Callable[[Queue], Declarations | None] = lambda _: None

@@ -20,7 +20,7 @@ from typing import NamedTuple, TypeAlias
 from ...app.job import HeldJob
 from ...monitoring.journal import BOUNDS_S, FAILURES, NO_TASK, OTHER_TASKS
 from ...queue.dead_letter_log import task_name
-from ...results import DONE, Later, Outcome, Unrunnable
+from ...results import DONE, Claim, Later, Outcome, Unrunnable
 from ...support.trace_context import ENVELOPE_PREFIX, TASK_PREFIX
 from ..fates import Fate, fate_of
 from ..handlers import Outcomes
@@ -45,7 +45,7 @@ _JOURNAL_OUTCOMES = {Fate.POSTPONED: None, Fate.RETRIED: "failed", Fate.DEAD: "d
 # This matches the end of a payload, which can differ between two calls of the same task with the same arguments. It
 # holds either a trace context, or the random secret in the id of a Django task's result. It is removed before a job's
 # payload is compared with a repeat's payload.
-_VARYING_END = re.compile(rb',"(?:trace":\{[^{}]*|secret":"\w*"\})\}\}$')
+_VARYING_END = re.compile(rb',"(?:trace":\{[^{}]*\}\}$|secret":"\w*"(?=\}\}(?:,"project":"[^"]*")?\}$))')
 
 
 class Failures(NamedTuple):
@@ -167,11 +167,16 @@ class Tally:
         for job in jobs:
             if outcome := _describe(job, outcomes.get(job.id)):
                 self._add_runs(task, job, (ended_at, duration_s, outcome, job.id), 1)
-            elif isinstance(outcomes.get(job.id), Unrunnable) and len(self.unrunnable) < MAX_TASKS:
-                self.unrunnable.setdefault(self.name_of(job.payload), job.id)
+            elif isinstance(outcomes.get(job.id), Unrunnable):
+                self.note_unrunnable(job)
             elif _is_postponed_by_task(outcomes.get(job.id)):
                 name = self.name_of(job.payload)
                 self.postponed[name if name in self.tasks else OTHER_TASKS] += 1
+
+    def note_unrunnable(self, job: Claim | HeldJob) -> None:
+        """Record a job that waits for another worker."""
+        if len(self.unrunnable) < MAX_TASKS:
+            self.unrunnable.setdefault(self.name_of(job.payload), job.id)
 
     def totals(self) -> tuple[dict[str, int], dict[str, float]]:
         """Return two mappings by task name: the number of runs, and their total duration in seconds.

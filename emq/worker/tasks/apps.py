@@ -14,6 +14,7 @@ from ...outbox.store import Store
 from ...queue.declarations import Declarations
 from ...queue.jobs import Queue
 from ...queue.priorities import APP_RANKS
+from ...queue.projects import Project
 from ...results import WAIT_FOR_WORKER
 from ...support.wrappers import wrapper_above
 from ..workload import Workload
@@ -86,6 +87,7 @@ def _describe(tasks: Sequence[AppTask[..., ..., Any]]) -> Workload:
     for task in tasks:
         if task.options.is_periodic:
             _check_periodic(task)
+    project = _project_of(tasks)
 
     def outbox() -> Store | None:
         for app in apps:
@@ -96,14 +98,17 @@ def _describe(tasks: Sequence[AppTask[..., ..., Any]]) -> Workload:
         own_tasks = [task for task in tasks if task.queue_name == queue.name]
         # A queue without tasks is being drained, and its jobs must keep their limits.
         declared = [limit for task in own_tasks or tasks for limit in task.options.limits()]
-        declared += [task.options.schedule(task.payload()) for task in own_tasks if task.options.is_periodic]
-        return Declarations(queue, declared)
+        declared += [
+            task.options.schedule(task._encode((), {})) for task in own_tasks if task.options.is_periodic
+        ]
+        return Declarations(queue, declared, project)
 
     finishing = {task.name for task in tasks if task.must_finish}
     outbox()  # report a mistake before the worker starts
     lifespan = _shared("lifespan", {app.lifespan for app in apps})
     return Workload(
         apps=apps,
+        project=project,
         queues=queues,
         outbox=outbox,
         declarations=declarations,
@@ -113,6 +118,14 @@ def _describe(tasks: Sequence[AppTask[..., ..., Any]]) -> Workload:
         has_single_attempts=any(task.attempts == 1 for task in tasks),
         other_queues=lambda: {name for app in apps for name in (*app._queues, *app._chosen_queues)},
     )
+
+
+def _project_of(tasks: Sequence[AppTask[..., ..., Any]]) -> Project | None:
+    """Return the project of the tasks' apps, or ``None`` if an app was created outside any module."""
+    names: dict[str, list[str]] = {}
+    for task in tasks:
+        names.setdefault(task._stamp, []).append(task.name)
+    return Project(lambda: [*names], names) if names and all(names) else None
 
 
 def _check_periodic(task: AppTask[..., ..., Any]) -> None:

@@ -63,7 +63,9 @@ def test_a_task_builds_jobs_for_a_low_level_batch(emq_worker) -> None:
     jobs = [send.job("ada@example.org") for _ in range(2)]
 
     assert send.queue.send_until_landed(jobs) == [emq.ENQUEUED] * 2
-    assert {payload for _, payload in jobs} == {'{"task":"send","arguments":{"to":"ada@example.org"}}'}
+    assert {payload for _, payload in jobs} == {
+        f'{{"task":"send","arguments":{{"to":"ada@example.org"}},"project":"{__name__}"}}'
+    }
     assert emq_worker("mail", emq.tasks(app)).completed == 2
 
 

@@ -209,7 +209,7 @@ def test_a_prepared_call_is_an_ordinary_job_on_the_wire(emq_worker, monkeypatch)
     flow.enqueue()
 
     parent = count.queue.admin.job(flow.id)["payload"]
-    assert send.queue.admin.job(call.id)["payload"].decode() == send.payload("a@example.org")
+    assert send.queue.admin.job(call.id)["payload"].decode() == send.job("a@example.org")[1]
     assert json.loads(parent).items() >= json.loads(count.payload()).items()
     assert read_carrier(parent) == {"a": "b"}
 
