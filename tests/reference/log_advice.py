@@ -210,6 +210,7 @@ ADVICE = {
     "emq.worker.dead_lettered": "Read the traceback with `emq job QUEUE ID`, fix it, and run `emq requeue QUEUE ID`.",
     "emq.worker.death_report_failed": "Django's `task_finished` was not sent, so update the job's status yourself.",
     "emq.worker.handler_abandoned": "Let `asyncio.CancelledError` propagate out of the task.",
+    "emq.worker.foreign_jobs": "Separate [the projects](emq.md#projects-that-share-a-queue), or adopt the jobs.",
     "emq.worker.hook_malformed": "Another client wrote that payload. Let it use `on_dead=`, or omit the member.",
     "emq.worker.handler_failed": "Nothing, if a retry succeeds. Otherwise fix the error in the traceback.",
     "emq.worker.handler_interrupted": "Nothing. The next worker runs the job again.",
