@@ -93,7 +93,12 @@ class DelayedGuesses(TypedDict):
 
 
 class GameOutcome(TypedDict):
-    """The fields of a game-over notice that all recipients share. ``next`` is true if another round follows."""
+    """The fields of a game-over notice that all recipients share.
+
+    Attributes:
+        next: another round follows.
+        by_operator: the operator closed the game.
+    """
 
     game: int
     reason: str
@@ -107,6 +112,7 @@ class GameOutcome(TypedDict):
     room: str
     day: str | None
     next: bool
+    by_operator: NotRequired[bool]
 
 
 class RatingChange(TypedDict, total=False):
@@ -144,9 +150,7 @@ class OwnResult(RatingChange):
 
 
 class Ending(GameOutcome, OwnResult):
-    """The complete payload of a game-over notice. ``by_operator`` is true if the operator closed the game."""
-
-    by_operator: NotRequired[bool]
+    """The complete payload of a game-over notice."""
 
 
 class Hint(TypedDict):
