@@ -9,10 +9,10 @@
 #   docker compose logs console        # the console's address, with a token if CONSOLE_TOKEN is unset
 #   docker compose run --rm cli alerts # add the line that it prints to .env, and run `up -d` again
 #
-# To back up, and copy the file to the host:
+# To back up, and copy the backup to the host with the file of deletions and bans:
 #
 #   docker compose run --rm cli backup --replace /backups/game.backup
-#   docker compose run --rm -T --entrypoint cat cli /backups/game.backup > game.backup
+#   docker compose run --rm -T --entrypoint sh cli -c 'cd /backups && tar -c game.backup *-bans.txt' | tar -x
 #
 # To upgrade, back up, pull the new source and run `up -d --build --wait`. To restore:
 #

@@ -8,6 +8,7 @@ import pytest
 from codemojex.monitoring.queries import player_lookup
 from codemojex.play.people import players
 from codemojex.play.people.players import Person
+from codemojex.store import schema
 from tests.play.makers import ADA, BO, SECRET, T0, open_table
 
 pytestmark = pytest.mark.slow
@@ -113,8 +114,14 @@ async def test_bans_lists_each_ban_once_regardless_of_the_bot_token(cli, store):
 
     for token in ("7:token", "7:rotated", ""):
         rows = _rows(await cli("player", "bans", "--json", TELEGRAM_TOKEN=token))
-        assert (len(rows), {row["player"] for row in rows}) == (2, {None, ADA.id})
+        assert [(row["player"], row["name"]) for row in rows] == [(BO.id, None), (ADA.id, "Ada Lovelace")]
 
     await _add(store, BO)
     await cli("player", "unban", str(ADA.id))
     assert [row["name"] for row in _rows(await cli("player", "bans", "--json"))] == ["Bo"]
+
+
+async def test_bans_lists_the_hash_of_an_earlier_release_without_an_id(cli, store):
+    await store.transact(lambda tx: tx.execute(schema.bans.insert().values(mark="f" * 64, banned_at=T0)))
+
+    assert [row["player"] for row in _rows(await cli("player", "bans", "--json"))] == [None]

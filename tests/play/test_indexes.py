@@ -267,8 +267,9 @@ RUNS = [
     _forgotten,
 ]
 
-# Small tables that may be scanned: quarantined updates, privacy requests, bans and the one row of `deployment`.
-SMALL_TABLES = ("poison", "requests", "bans", "deployment")
+# Small tables that may be scanned: quarantined updates, privacy requests, the operator's bans and broadcasts, and the
+# one row of `deployment`.
+SMALL_TABLES = ("poison", "requests", "bans", "broadcasts", "deployment")
 
 
 @pytest.mark.slow
