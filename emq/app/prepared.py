@@ -127,7 +127,9 @@ def require_calls(app: App, calls: Sequence[object], method: str) -> None:
     for call in calls:
         if not isinstance(call, PreparedCall):
             hint = "; unpack the list with *" if isinstance(call, list) and method == "after" else ""
-            raise MalformedArgument(f"{method} takes calls from task.prepare(...), not {call!r:.60}{hint}")
+            raise MalformedArgument(
+                f"{method} takes calls from task.prepare(...), not {type(call).__name__}{hint}"
+            )
         if call._task.app is not app:
             raise MalformedArgument(
                 f"{method} takes the calls of one app, and task {call._task.name} belongs to another"

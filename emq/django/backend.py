@@ -31,6 +31,7 @@ from .calls import Call, ResultId, as_sent, check_queue_name
 from .checks import check_backend
 from .commits import find_unsent, send_after_commits
 from .declarations import check_arguments, declare, discover, find, options_of, warn_if_in_script
+from .error_reports import without_connection_frames
 from .framework import BaseTaskBackend, InvalidTask, TaskResultDoesNotExist, check_version, signals
 from .isolation import is_testing, private_url
 from .outbox.migrating import check_migration_order
@@ -101,6 +102,7 @@ class EmqBackend(_VersionChecked):
             raise InvalidTask(str(error)) from None
         declare(task)
 
+    @without_connection_frames
     def enqueue(self, task: Any, args: Sequence[object], kwargs: Mapping[str, object]) -> TaskResult:
         """Enqueue a call, which is sent once every open transaction has committed, or at once if there is none.
 
@@ -136,6 +138,7 @@ class EmqBackend(_VersionChecked):
         signals.task_enqueued.send(type(self), task_result=result)
         return result
 
+    @without_connection_frames
     def get_result(self, result_id: str) -> TaskResult:
         """Return the current state of an enqueued task.
 
@@ -160,6 +163,7 @@ class EmqBackend(_VersionChecked):
             )
         return build_result(record.call.enqueued_task(declared, id.queue), id.job_id, record)
 
+    @without_connection_frames
     def _cancel(self, id: ResultId) -> None:
         # The job's task needs no check, because `get_result` has already checked the secret in the id.
         if unsent := find_unsent(id.queue, id.job_id):

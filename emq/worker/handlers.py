@@ -195,7 +195,7 @@ def _outcome_for_error(
         raise error
     if any(was_interrupted(job, error) for job in jobs):
         log.warning(
-            "the handler of %s failed after a stop signal or the closing of the worker's output; "
+            "the handler of %s raised an exception, which a stop signal or a closed terminal may have caused; "
             "releasing it without using an attempt",
             describe_jobs(jobs),
             exc_info=error,

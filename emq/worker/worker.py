@@ -98,7 +98,9 @@ class Worker:
         options: WorkerOptions | None = None,
     ) -> None:
         if not isinstance(queue, Queue):
-            raise MalformedArgument(f"queue must be a Queue from conn.queue(name), not {queue!r:.80}")
+            raise MalformedArgument(
+                f"queue must be a Queue from conn.queue(name), not {type(queue).__name__}"
+            )
         options = WorkerOptions() if options is None else options
         if not isinstance(options, WorkerOptions):
             raise MalformedArgument(

@@ -68,3 +68,5 @@ def test_no_secret_reaches_the_log_sentry_or_django_s_error_report(emq_server, s
     places = {"log": done.stderr, "Sentry": json.dumps(report["events"]), "mail": "".join(report["mails"])}
     for place, text in places.items():
         assert not (leak := re.search("|".join(SECRETS), text)), f"{place}: {text[: leak.end()][-400:]}"
+    # With `include_html`, a report also has the variables of Django's own frames, and so the arguments.
+    assert [PASSWORD in page for page in report["pages"]] == [False] * 4
