@@ -25,8 +25,7 @@ MAX_LENGTH = 4_000
 
 _STDIN = "-"
 _MAX_INPUT_BYTES = 16 * MAX_LENGTH
-# Control characters, and the character that replaces undecodable bytes.
-_NOT_TEXT = re.compile(r"[\x00-\x08\x0e-\x1f\x7f\ufffd]")
+_CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0e-\x1f\x7f]")
 
 # Words that an operator might type as if they were subcommands (as in `broadcast stop`) and so broadcast by accident.
 # Each key is the command that the operator probably meant.
@@ -91,8 +90,13 @@ def _resolve(text: str) -> str:
     text = webencodings.decode(data, "utf-8", "replace")[0]
     if "\0" in text:
         raise CommandError(f"Standard input {WRONG_ENCODING}.")
-    if _NOT_TEXT.search(text):
-        raise CommandError("Standard input must be text without control characters; save the file as UTF-8.")
+    if "\N{REPLACEMENT CHARACTER}" in text:
+        raise CommandError("Standard input has characters in an unknown encoding; save the file as UTF-8.")
+    if _CONTROL_CHARACTER.search(text):
+        raise CommandError(
+            "Standard input must not have control characters, such as a terminal's colour codes; "
+            "remove them, and save the file as UTF-8."
+        )
     message = re.sub(r"\r+\n|\r", "\n", text).strip()
     if not message:
         raise CommandError("Standard input is empty, so nothing was sent.")
