@@ -50,7 +50,9 @@ def broadcast(
         typer.Option(metavar="CODE=TEXT", help="The message in one language. Repeat for other languages."),
     ] = None,
     ru: Annotated[str, typer.Option(callback=require_utf8, help="The same as --translation ru=RU.")] = "",
-    dry_run: Annotated[bool, typer.Option("--dry-run", help="Show the preview and send nothing.")] = False,
+    dry_run: Annotated[
+        bool, typer.Option("--dry-run", help="Show what would be sent or cancelled, and change nothing.")
+    ] = False,
     stop: Annotated[bool, typer.Option("--stop", help="Cancel the running broadcast.")] = False,
     yes: Yes = False,
     as_json: Json = False,
@@ -60,7 +62,9 @@ def broadcast(
     In a terminal, the command shows a preview and asks for confirmation. A message that looks like a subcommand, such
     as "stop", requires --yes. So does a message from standard input, if there is no terminal to confirm it on.
     """
-    if stop:
+    if stop and dry_run:
+        _preview_stop(as_json)
+    elif stop:
         _stop(as_json)
     elif text is None and not dry_run and not ru and not translation:
         _show_progress(as_json)
@@ -101,6 +105,18 @@ def _resolve(text: str) -> str:
     if not message:
         raise CommandError("Standard input is empty, so nothing was sent.")
     return message
+
+
+def _preview_stop(as_json: bool) -> None:
+    from codemojex.upkeep.queries import broadcasts
+    from emq.monitoring.display import format_count
+
+    count = read(lambda tx, _: broadcasts.count_unqueued(tx) if broadcasts.is_running(tx) else None)
+    message = "No broadcast is running."
+    if count is not None:
+        players = format_count(count, "player")
+        message = f"Nothing was changed. If the broadcast were cancelled now, {players} would not get it."
+    show_result(as_json, message, stopped=False, skipped=count or 0)
 
 
 def _stop(as_json: bool) -> None:

@@ -38,8 +38,10 @@ async def test_non_interactive_broadcast_needs_no_confirmation(cli, store):
     assert "4,000" in (await cli("broadcast", "x" * 4_000, code=1)).stderr
     assert (await run("Hello", "--dry-run"))["started"] is False
     assert (await run("Stop by on Sunday"))["recipients"] == dict.fromkeys(LANGUAGES, 0) | {"en": 1}
+    assert await run("--stop", "--dry-run") == {"stopped": False, "skipped": 1}
     assert (await run())["remaining"] == 1
     assert await run("--stop") == {"stopped": True, "skipped": 1}
+    assert await run("--stop", "--dry-run") == {"stopped": False, "skipped": 0}
     assert await run("--stop") == {"stopped": False, "skipped": 0}
 
 
