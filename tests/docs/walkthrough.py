@@ -20,7 +20,8 @@ OTHER_PROGRAMS = {
     "needs a service": "journalctl docker kubectl createdb psql",
     "uses the network": "ssh curl git cloudflared",
     "installs or builds; see tests/install": "make pip pipx uv python python3",
-    "only shows or edits text": "cat chmod echo export grep head less ls nano tail",
+    "only shows or edits text": "cat chmod echo export grep head less ls nano tail touch",
+    "only packs files for a container": "tar",
 }
 """The programs that the manual may use and that are not run, by reason."""
 

@@ -114,7 +114,7 @@ def unrecorded_decisions(tx: Connection, recorded: set[Decision]) -> set[Decisio
     current |= {Ban(id, at) for id, _, at in stored_bans(tx) if id is not None}
     banned_ids = {each.player_id for each in current}
     lifted = {each.lifted() for each in decisions.bans_in_force(recorded) if each.player_id not in banned_ids}
-    return {*current, *lifted} - recorded
+    return {each for each in current | lifted if each not in recorded}
 
 
 def _store_ban(tx: Connection, player_id: int, mark: str, at: datetime) -> None:
@@ -134,7 +134,9 @@ def _banned_at(tx: Connection, player_id: int, mark: str) -> datetime | None:
 
 
 def _flagged_at(tx: Connection, player_id: int) -> datetime | None:
-    return tx.scalar(select(players.c.banned_at).where(players.c.id == player_id))
+    """Return the time of the ban in a player's own row, which hides them from leaderboards."""
+    flagged_at: datetime | None = tx.scalar(select(players.c.banned_at).where(players.c.id == player_id))
+    return flagged_at
 
 
 _SELECT_BANNED_PLAYERS = select(players.c.id, players.c.banned_at).where(players.c.banned_at.is_not(None))

@@ -32,6 +32,7 @@ async def test_each_release_lifts_the_bans_of_the_other(sqlite_url, tmp_path):
         return {id for id in range(1, 5) if gate.refuses(id, lambda id: mark_of(id, TOKEN.encode()))}
 
     with contextlib.closing(Launcher(OLD, tmp_path)) as launcher:
+        await launcher.verify()
 
         async def old(*words):
             await launcher.start(("player", *words), settings, rate_limits=True).succeeds()
