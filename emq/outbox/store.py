@@ -162,7 +162,7 @@ class Store(ABC):
         """
 
     def _engines(self) -> list[Any]:
-        """Return the SQLAlchemy engines that the table is in, so that a worker can watch their pools."""
+        """Return the SQLAlchemy engines that the table is in, so that jobs can wait for their pools."""
         return []
 
     def _bridge(self) -> RunBlocking | None:

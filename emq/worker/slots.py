@@ -95,6 +95,11 @@ def has_busy_threads() -> bool:
     return bool(_slot_by_thread_id)
 
 
+def current_slot() -> Slot | None:
+    """Return the slot of the job that the caller belongs to."""
+    return _current_slot.get()
+
+
 def current_claim() -> Claim | None:
     """Return the running job as the server sent it, before any middleware saw it."""
     slot = _current_slot.get()

@@ -30,7 +30,7 @@ from .claiming.starter import Starter
 from .claiming.waiting import Waiting
 from .handlers import BatchHandler, EachHandler
 from .integrations import django_state, flask_contexts, sentry
-from .integrations.database_pools import PoolWatcher
+from .integrations.database_pools import adapt_sqlalchemy_pools
 from .leasing.lease_gate import LeaseGate
 from .leasing.lease_keeper import LeaseKeeper
 from .leasing.records import ServerRecords
@@ -277,8 +277,8 @@ class Worker:
         )
         gate = LeaseGate(self._queue.name, self._retries, self._dispatcher.changed)
         heartbeat = self._make_heartbeat()
-        pools = PoolWatcher(self._dispatcher.slots, self._outbox_relay.store if self._outbox_relay else None)
-        watches = [guard.watch, gate.watch, heartbeat.run, check_permissions, pools.watch]
+        adapt_sqlalchemy_pools(self._outbox_relay.store if self._outbox_relay else None)
+        watches = [guard.watch, gate.watch, heartbeat.run, check_permissions]
 
         async def watch_from_keeper(connect: Callable[[], Awaitable[Queue]]) -> None:
             await asyncio.gather(*(watch(connect) for watch in watches), return_exceptions=True)

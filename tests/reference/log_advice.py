@@ -223,7 +223,6 @@ ADVICE = {
     "emq.worker.loop_blocked": "Make the task a plain `def`, or move the blocking call to a thread.",
     "emq.worker.option_failed": "Make the option's function return a positive integer for every job.",
     "emq.worker.permissions_missing": "Extend the account's ACL as the message says, and restart the worker.",
-    "emq.worker.pool_full": "Lower `--concurrency`, or enlarge the database pool to one connection for each job.",
     "emq.worker.progress_dropped": _ERROR,
     "emq.worker.settle_refused": f"{_REFUSED} The job may run again.",
     "emq.worker.teardown_failed": "Make the teardown function accept a missing value.",

@@ -1,111 +1,149 @@
-"""Warns if a worker process runs more jobs than a database's pool has connections, so that jobs time out waiting.
+"""Lets a job wait its turn for a connection of Django's or SQLAlchemy's pool.
 
-It sees Django's pools, the outbox's and Flask-SQLAlchemy's. This module never loads any of those libraries.
+A worker can run more jobs than a pool has connections, and a job may hold one for minutes. A pool's own timeout is
+meant for requests, so it would fail healthy jobs. After each timeout, a job therefore asks again, as long as another
+job is using a connection that it will give back. Code outside jobs keeps the pool's timeout.
+
+SQLAlchemy's pools are those of the outbox and of Flask-SQLAlchemy. This module never loads any of these libraries.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-import logging
 import sys
-from collections import Counter
-from collections.abc import Iterator
+import threading
+from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING, Any
-from weakref import WeakSet
+from weakref import WeakKeyDictionary
 
 from ...errors import EmqError
+from ...support.clock import now
 from ...support.pools import pool_limit
+from ..slots import Slot, current_slot
 
 if TYPE_CHECKING:
     from ...outbox.store import Store
-    from ..slots import SlotPool
 
-SAMPLE_INTERVAL_S = 1.0
-PATIENCE_SAMPLES = 10
-"""The warning needs this many samples after the first that found a pool too small. Both libraries fail a caller that
-has waited for 30 seconds.
-"""
-
-log: logging.Logger = logging.getLogger("emq.worker")
-
-_slot_pools: set[SlotPool] = set()
-"""The slots of every worker in this process, because the workers of all its queues share a database's pool."""
-
-_flask_engines: WeakSet[Any] = WeakSet()
-_warned_names: set[str] = set()
+MAX_STALL_S = 3_600.0
+"""A job stops waiting once the pool has lent no connection for this long."""
 
 
-class PoolWatcher:
-    """Watches the pools for one worker. Create it in the context in which the worker's jobs start."""
+class _Turns:
+    """Knows who holds a pool's connections and who waits for one.
 
-    def __init__(self, slots: SlotPool, outbox: Store | None) -> None:
-        self._slots = slots
-        self._engines: list[Any] = []
-        self._streaks: Counter[str] = Counter()
-        with contextlib.suppress(EmqError):  # the relay reports it
-            self._engines += outbox._engines() if outbox else ()
-        # Flask-SQLAlchemy shows its engines only inside an app context, which a middleware may push for each job.
-        if "flask_sqlalchemy" in sys.modules:
-            # Before Flask 2.3, signals need a package that may be missing.
-            with contextlib.suppress(RuntimeError):
-                sys.modules["flask"].appcontext_pushed.connect(_note_flask_engines)
+    Args:
+        timeout_error: what the pool raises at its timeout.
+        is_usable: returns whether a connection that was lent may still come back to the pool in working order.
+        caller_id: identifies the thread or the asyncio task that a wait would block.
+    """
 
-    async def watch(self, _connect: object) -> None:
-        """Run on the lease keeper's thread until cancelled."""
-        _slot_pools.add(self._slots)
+    def __init__(
+        self, timeout_error: type[Exception], is_usable: Callable[[Any], bool], caller_id: Callable[[], int]
+    ) -> None:
+        self._timeout_error = timeout_error
+        self._is_usable = is_usable
+        self._caller_id = caller_id
+        self._lock = threading.Lock()
+        self._holders: WeakKeyDictionary[Any, tuple[int, Slot | None]] = WeakKeyDictionary()
+        self._waiters: set[int] = set()
+        self._lent_at = now()
+
+    def take(self, check_out: Callable[[], Any]) -> Any:
+        """Return a connection from ``check_out``, which waits until the pool's timeout."""
+        caller, slot = self._caller_id(), current_slot()
+        self._waiters.add(caller)
         try:
-            while True:
-                await asyncio.sleep(SAMPLE_INTERVAL_S)
-                self.sample(sum(slots.size - slots.free for slots in _slot_pools.copy()))
+            connection = check_out() if slot is None else self._wait(check_out, slot)
         finally:
-            _slot_pools.discard(self._slots)
+            self._waiters.discard(caller)
+        with self._lock:
+            self._holders[connection], self._lent_at = (caller, slot), now()
+        return connection
 
-    def sample(self, jobs: int) -> None:
-        """Look at the pools once, while the process runs this many jobs."""
-        full_pools = dict((*self._full_sqlalchemy_pools(), *_full_django_pools())) if jobs > 1 else {}
-        self._streaks = Counter(
-            {name: self._streaks[name] + 1 for name, limit in full_pools.items() if limit < jobs}
-        )
-        for name, streak in self._streaks.items():
-            if streak > PATIENCE_SAMPLES and name not in _warned_names:
-                _warned_names.add(name)
-                log.warning(
-                    "this process runs %d jobs, but the pool of %s has only %d connections, and has been full for "
-                    "%d s. A job that waits too long for a connection fails. Lower --concurrency, which applies to "
-                    "each queue, or enlarge the pool",
-                    jobs,
-                    name,
-                    full_pools[name],
-                    PATIENCE_SAMPLES * SAMPLE_INTERVAL_S,
-                    extra={"event_key": "emq.worker.pool_full"},
-                )
+    def _wait(self, check_out: Callable[[], Any], slot: Slot) -> Any:
+        asked_at, was_in_use = now(), True
+        while True:
+            try:
+                return check_out()
+            except self._timeout_error:
+                # A connection has no holder while it passes from one job to the next, so one look is not enough.
+                is_in_use, stalled_s = self._is_in_use(), now() - max(asked_at, self._lent_at)
+                if not (slot.open and (is_in_use or was_in_use) and stalled_s < MAX_STALL_S):
+                    raise
+                was_in_use = is_in_use
 
-    def _full_sqlalchemy_pools(self) -> Iterator[tuple[str, int]]:
-        for engine in (*self._engines, *_flask_engines.copy()):
-            if (limit := pool_limit(pool := engine.pool)) is not None and pool.checkedout() >= limit:
-                yield f"SQLAlchemy's database {engine.url.database!r}", limit
+    def _is_in_use(self) -> bool:
+        """Return whether a running job can give a connection back.
 
-
-def _full_django_pools() -> Iterator[tuple[str, int]]:
-    # Django creates a pool at its first use, so there is none until the driver's pool has been imported.
-    connections: Any = getattr(sys.modules.get("django.db"), "connections", None)
-    if (
-        "psycopg_pool" not in sys.modules
-        or not connections
-        or not sys.modules["django.conf"].settings.configured
-    ):
-        return
-    for alias, database in connections.settings.copy().items():
-        is_pooled = database["OPTIONS"].get("pool") and connections[alias].vendor == "postgresql"
-        stats = connections[alias].pool.get_stats() if is_pooled else {}
-        if stats.get("requests_waiting") and stats["pool_size"] >= stats["pool_max"]:
-            yield f"Django's database {alias!r}", stats["pool_max"]
+        None can if the database is down, if the connections have leaked, or if each holder waits for a second one.
+        """
+        with self._lock:
+            return any(
+                slot and slot.is_running and caller not in self._waiters and self._is_usable(connection)
+                for connection, (caller, slot) in self._holders.items()
+            )
 
 
-def _note_flask_engines(app: Any, **_: object) -> None:
-    """Remember the engines of the first app context that has any. Later contexts then cost nothing."""
+def adapt_django_pools(connections: Any) -> None:
+    """Make Django's pools wait, and check each connection that they lend. Call this before each task."""
+    for alias, database in connections.settings.items():
+        if database["OPTIONS"].get("pool"):
+            # A pool that is misconfigured must fail only the tasks that use it.
+            with contextlib.suppress(Exception):
+                if "getconn" not in vars(pool := connections[alias].pool):
+                    vars(pool).setdefault("getconn", _patient_getconn(pool, database["CONN_HEALTH_CHECKS"]))
+
+
+def _patient_getconn(pool: Any, checks_itself: bool) -> Callable[..., Any]:
+    getconn = partial(type(pool).getconn, pool)
+    turns = _Turns(sys.modules["psycopg_pool"].PoolTimeout, lambda each: not each.closed, threading.get_ident)
+
+    def working_connection() -> Any:
+        connection = getconn()
+        try:
+            pool.check_connection(connection)
+        except Exception:
+            # The database has probably restarted. Replace all its old connections, or each would fail one task.
+            pool.putconn(connection)
+            pool.check()
+            return getconn()
+        return connection
+
+    check_out = getconn if checks_itself else working_connection
+    return lambda timeout=None: turns.take(check_out) if timeout is None else getconn(timeout)
+
+
+def adapt_sqlalchemy_pools(outbox: Store | None) -> None:
+    """Make SQLAlchemy's pools wait. Call this in the context in which a worker's jobs start."""
+    with contextlib.suppress(EmqError):  # the relay reports it
+        for engine in outbox._engines() if outbox else ():
+            _adapt_engine(engine)
+    # Flask-SQLAlchemy shows its engines only inside an app context, which a middleware may push for each job.
+    if "flask_sqlalchemy" in sys.modules:
+        # Before Flask 2.3, signals need a package that may be missing.
+        with contextlib.suppress(RuntimeError):
+            sys.modules["flask"].appcontext_pushed.connect(_adapt_flask_engines)
+
+
+def _adapt_flask_engines(app: Any, **_: object) -> None:
+    """Adapt the engines of the first app context that has any. Later contexts then cost nothing."""
     # The application's context must not fail, whatever extension it calls "sqlalchemy".
     with contextlib.suppress(Exception):
-        _flask_engines.update(app.extensions["sqlalchemy"].engines.values())
-        sys.modules["flask"].appcontext_pushed.disconnect(_note_flask_engines)
+        for engine in app.extensions["sqlalchemy"].engines.values():
+            _adapt_engine(engine)
+        sys.modules["flask"].appcontext_pushed.disconnect(_adapt_flask_engines)
+
+
+def _adapt_engine(engine: Any) -> None:
+    sqlalchemy, pool = sys.modules["sqlalchemy"], engine.pool
+    # A timeout of 0 means that no caller may wait, and asking again at once would be a busy loop.
+    if pool_limit(pool) is None or not pool.timeout() or "connect" in vars(pool):
+        return
+    caller_id = (lambda: id(asyncio.current_task())) if engine.dialect.is_async else threading.get_ident
+    turns = _Turns(sqlalchemy.exc.TimeoutError, lambda each: each.is_valid, caller_id)
+    vars(pool).setdefault("connect", partial(turns.take, partial(type(pool).connect, pool)))
+    # Disposing of an engine replaces its pool.
+    if not sqlalchemy.event.contains(engine, "engine_disposed", _adapt_engine):
+        sqlalchemy.event.listen(engine, "engine_disposed", _adapt_engine)

@@ -15,6 +15,7 @@ from collections.abc import Awaitable, Callable, Iterator
 from contextvars import ContextVar
 from typing import Any, TypeVar
 
+from .database_pools import adapt_django_pools
 from .django_state import wait_for_sync_thread
 
 T = TypeVar("T")
@@ -31,6 +32,7 @@ def fresh_connections() -> Iterator[None]:
 
     A connection that is already in a transaction belongs to the caller, such as a ``TestCase``, and is left open.
     """
+    _adapt_pools()
     borrowed = []
     for connection in _thread_connections():
         if connection.in_atomic_block:
@@ -72,6 +74,11 @@ def _is_configured() -> bool:
 
 def _thread_connections() -> list[Any]:
     return sys.modules["django.db"].connections.all(initialized_only=True) if _is_configured() else []
+
+
+def _adapt_pools() -> None:
+    if _is_configured():
+        adapt_django_pools(sys.modules["django.db"].connections)
 
 
 def _prepare(connection: Any) -> None:
@@ -116,6 +123,7 @@ async def _run_in_own_context(call: Awaitable[T]) -> T:
     from asgiref.sync import ThreadSensitiveContext, sync_to_async
 
     _watch_connections()
+    _adapt_pools()
     opened: list[Any] = []
     token = _opened.set(opened)
     try:

@@ -35,7 +35,7 @@ settings.configure(
         "default": database(),
         "persistent": database(CONN_MAX_AGE=None),
         "checked": database(CONN_MAX_AGE=None, CONN_HEALTH_CHECKS=True),
-        "pooled": database({"min_size": 1, "max_size": 1}, CONN_HEALTH_CHECKS=True),
+        "pooled": database({"min_size": 1, "max_size": 1}),
     }
 )
 django.setup()
