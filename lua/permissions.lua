@@ -2,7 +2,7 @@
 permissions: report which of the commands that scripts need are refused to the caller's account. It runs none of them.
 
 A script ignores the error of a step that follows a job's transition, because the reply must report that transition.
-So a missing permission could drop a completed id or a rate limit unnoticed, unless a worker asks at its start.
+So a missing permission could drop a completed id or a rate limit unnoticed. A worker therefore asks before it starts.
 
 KEYS   1 pending  zset    stands for the queue's keys
        2 base     string  emq:{q}:

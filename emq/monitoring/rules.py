@@ -47,6 +47,9 @@ def _refusal(facts: Facts) -> Iterator[Finding]:
             cause = "it is out of memory. Raise maxmemory, shrink the largest queue, or wait for results to expire"
         message = f"The queue server refuses new jobs: {cause}."
         yield Finding(facts.queue, message, "queues", Kind.REFUSING_SERVER, error.code)
+    for reason in sorted({worker.eviction for worker in facts.alive if worker.eviction})[:1]:
+        message = f"Tasks cannot be enqueued, because {reason}."
+        yield Finding(facts.queue, message, "queues", Kind.REFUSING_SERVER, "maxmemory-policy")
 
 
 # Workers

@@ -49,7 +49,7 @@ from .upkeep.declarer import Declarer
 from .upkeep.delivery import Delivery
 from .upkeep.heartbeat import Heartbeat
 from .upkeep.maintenance import Maintenance
-from .upkeep.permissions import check_permissions
+from .upkeep.permissions import PermissionCheck, warn_of_limitation
 from .workload import Workload
 
 if TYPE_CHECKING:
@@ -239,6 +239,7 @@ class Worker:
 
         Raises:
             Closed: the connector was closed.
+            ServerRefused: the server account lacks a permission that a worker needs. The message names it.
             EmqError: the worker has already run, or with ``until_empty``, the app's outbox cannot be read.
         """
         if self._has_started:
@@ -276,12 +277,17 @@ class Worker:
             self._queue, self._options.lease_ms, self._dispatcher, self._completer
         )
         gate = LeaseGate(self._queue.name, self._retries, self._dispatcher.changed)
+        permissions = PermissionCheck(self._queue, self._dispatcher.changed)
         heartbeat = self._make_heartbeat()
         adapt_sqlalchemy_pools(self._outbox_relay.store if self._outbox_relay else None)
-        watches = [guard.watch, gate.watch, heartbeat.run, check_permissions]
+        watches = [guard.watch, gate.watch, heartbeat.run, warn_of_limitation]
 
         async def watch_from_keeper(connect: Callable[[], Awaitable[Queue]]) -> None:
             await asyncio.gather(*(watch(connect) for watch in watches), return_exceptions=True)
+
+        async def keep_up() -> None:
+            await permissions.answered.wait()
+            await self._declarer.when_ready(self._maintenance.run)
 
         self._keeper.start(guard, watch_from_keeper)
         parts = (
@@ -293,12 +299,12 @@ class Worker:
             self._publisher,
         )
         watch = watch_cancellations(self._queue, self._dispatcher, self._has_claimed, self._options.lease_ms)
-        upkeep = start_task(self._declarer.when_ready(self._maintenance.run))
-        helpers = [upkeep, *(start_task(part.run()) for part in parts), start_task(watch)]
+        upkeep = start_task(keep_up())
+        helpers = [upkeep, *(start_task(part.run()) for part in (permissions, *parts)), start_task(watch)]
         for helper in helpers:
             helper.add_done_callback(self._on_helper_done)
         try:
-            await self._work(gate, until_empty)
+            await self._work(lambda: gate.is_open and permissions.answered.is_set(), until_empty)
         finally:
             try:
                 self._ended_stuck = self.stuck is Stuck.HANDLER
@@ -350,13 +356,13 @@ class Worker:
         """Wait until ``run()`` has ended."""
         await self._ended.wait()
 
-    async def _work(self, gate: LeaseGate, until_empty: bool) -> None:
+    async def _work(self, may_claim: Callable[[], bool], until_empty: bool) -> None:
         """Run until every job is settled after a stop, or until the grace period ends."""
         self._grace_timeout = timeout = asyncio.timeout(None)
         try:
             async with timeout:
                 self._start_grace_period()
-                await self._claim_until_stopped(gate, until_empty)
+                await self._claim_until_stopped(may_claim, until_empty)
                 await self._dispatcher.idle()
                 await self._completer.drained()
                 await self._death_reporter.drained()
@@ -367,7 +373,7 @@ class Worker:
         finally:
             self._grace_timeout = None
 
-    async def _claim_until_stopped(self, gate: LeaseGate, until_empty: bool) -> None:
+    async def _claim_until_stopped(self, may_claim: Callable[[], bool], until_empty: bool) -> None:
         await self._declarer.ready.wait()
         was_woken = False
         while not self._stopping.is_set():
@@ -375,7 +381,7 @@ class Worker:
                 await self._declarer.renew()
                 continue
             self._dispatcher.changed.clear()
-            if not gate.is_open:
+            if not may_claim():
                 await self._dispatcher.changed.wait()
                 continue
             # Decide whether the worker is idle before claiming. A job that fails while the claim is in flight may be
@@ -564,6 +570,8 @@ class Worker:
         outbox = {"outbox": self._outbox_relay.problem} if self._outbox_relay else {}
         is_serial = self._workload.turn is not None
         state = {"stuck": self.stuck, "stopping": self._stopping.is_set(), "serial": is_serial, **outbox}
+        if self._workload.run is not None and (eviction := self._conn._eviction.refusal()):
+            state["eviction"] = eviction  # only the producers of tasks refuse such a server
         failing = [*self._retries.steps.current(), *self._keeper._steps.current()]
         return state | {"failing": failing} if failing else state
 

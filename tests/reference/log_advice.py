@@ -222,7 +222,7 @@ ADVICE = {
     "emq.worker.left_unsettled": "Check the queue server. These jobs may run again, although they finished.",
     "emq.worker.loop_blocked": "Make the task a plain `def`, or move the blocking call to a thread.",
     "emq.worker.option_failed": "Make the option's function return a positive integer for every job.",
-    "emq.worker.permissions_missing": "Extend the account's ACL as the message says, and restart the worker.",
+    "emq.worker.permissions_missing": "Extend the account's ACL as the message says.",
     "emq.worker.progress_dropped": _ERROR,
     "emq.worker.settle_refused": f"{_REFUSED} The job may run again.",
     "emq.worker.teardown_failed": "Make the teardown function accept a missing value.",

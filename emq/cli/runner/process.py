@@ -27,6 +27,7 @@ from ...worker.integrations.django_caches import refuse_shared_cache
 from ...worker.options import WorkerOptions
 from ...worker.running.finishing import Finishing
 from ...worker.slots import has_busy_threads
+from ...worker.upkeep.permissions import require_permissions
 from ...worker.worker import Worker
 from ...worker.workload import Workload
 from .config import LIFESPAN_TIMEOUT_S, Config, start_worker_logging
@@ -165,6 +166,8 @@ async def _serve(
         connect(config.url, within_s=None, remember_ms=config.remember_ms) as conn,
         contextlib.AsyncExitStack() as ports,
     ):
+        for name in config.queues:
+            await require_permissions(conn.queue(name))
         await check_queues(config, workload, conn)
         await refuse_shared_cache(conn.queue(config.queues[0]))
         group = WorkerGroup([conn.queue(name) for name in config.queues], make_worker)

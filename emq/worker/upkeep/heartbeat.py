@@ -66,8 +66,8 @@ class Heartbeat:
     """The heartbeats of one worker. A failure loses no count, and affects no job.
 
     Args:
-        health: returns ``stuck``, ``stopping``, ``serial``, and ``outbox`` and ``failing`` if they apply. It must be
-            thread-safe.
+        health: returns ``stuck``, ``stopping``, ``serial``, and ``outbox``, ``eviction`` and ``failing`` if they apply.
+            It must be thread-safe.
     """
 
     def __init__(

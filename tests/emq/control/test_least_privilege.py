@@ -11,8 +11,10 @@ import sqlalchemy as sa
 import emq
 from emq import console
 from emq.scripts import script
+from emq.worker.upkeep.permissions import OPTIONAL_COMMANDS
 from tests.emq.control.command import run_here
 from tests.emq.control.console import get
+from tests.emq.control.work_command import work_command
 from tests.emq.core.script_calls import COROUTINES, VERBS
 from tests.support import accounts
 from tests.support.waiting import running, until
@@ -94,3 +96,28 @@ async def test_no_feature_is_refused_under_the_guide_s_account(own_real_server, 
         verb for verb in VERBS if b":0" in own_real_server.command("SCRIPT", "EXISTS", script(verb).sha)
     ]
     assert unused == []
+
+
+async def test_jobs_of_every_kind_run_without_the_optional_permissions(
+    own_real_server, tmp_path, monkeypatch
+):
+    monkeypatch.setattr("emq.queue.result_waiter.POLL_INTERVAL_S", 0.02)  # no event announces a result
+    url = accounts.create(own_real_server, accounts.EMQ, *(f"-{name}" for name in OPTIONAL_COMMANDS))
+    engine = sa.create_engine(f"sqlite:///{tmp_path}/shop")
+    async with emq.connect(url) as conn:
+        ids = await run_tasks(conn, engine)
+        engine.dispose()
+
+        assert await conn.queue("cm").dead_letters.ids() == [ids["dead"]]
+
+
+@pytest.mark.parametrize("flags", [(), pytest.param(("--processes", "1"), marks=pytest.mark.thorough)])
+async def test_emq_work_exits_before_its_lifespan_if_a_permission_is_missing(
+    own_real_server, tmp_path, flags
+):
+    async with work_command(tmp_path, accounts.create(own_real_server, accounts.EMQ, "-del"), "mail") as work:
+        code, lines, log = await work("letters:send", "--lifespan", "letters:lifespan", *flags)
+
+    assert (code, lines) == (1, [])
+    assert "Add +del to its ACL" in log
+    assert "Traceback" not in log

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 from pathlib import Path
 
@@ -9,10 +10,11 @@ import pytest
 
 import emq
 from emq.scripts import folder
+from emq.worker.upkeep import permissions
 from emq.worker.upkeep.permissions import refused_commands
 from tests.support import accounts
 from tests.support.log_events import records
-from tests.support.waiting import running, until
+from tests.support.waiting import WITHIN_S, until
 
 OPTIONAL = {"copy"}
 """The commands that scripts can do without. Accounts from earlier releases lack them, so no other may be added."""
@@ -78,19 +80,70 @@ async def test_a_worker_asks_about_every_command_that_a_script_needs(own_real_se
         assert set(await refused_commands(conn.queue("mail"))) == script_commands - OPTIONAL
 
 
-@pytest.mark.parametrize(("rule", "cure"), [("-pexpire", "+pexpire"), ("resetchannels", "&emq:{mail}:*")])
-async def test_a_worker_names_a_missing_permission_and_still_works(own_real_server, caplog, rule, cure):
+@pytest.mark.parametrize("commands", [["zadd"], ["del"], ["pexpire", "publish"]], ids=" ".join)
+async def test_a_worker_without_a_needed_permission_refuses_to_start(own_real_server, admin, commands):
+    ran, later = [], emq.mint("JOB")
+
+    async def handle(job) -> None:
+        ran.append(job.id)
+
+    await admin.queue("mail").enqueue(emq.mint("JOB"), b"")
+    await admin.queue("mail").enqueue_at(later, b"", 0)
+    before = await admin.queue("mail").counts()
+    url = accounts.create(own_real_server, accounts.EMQ, *(f"-{name}" for name in commands))
+    async with emq.connect(url) as conn, asyncio.timeout(WITHIN_S):
+        with pytest.raises(emq.ServerRefused, match=rf"Add \+{commands[0]} to its ACL") as refused:
+            await emq.Worker(conn.queue("mail"), handle).run()
+        assert (refused.value.code, ran, await admin.queue("mail").counts()) == ("NOPERM", [], before)
+
+        own_real_server.command("ACL", "SETUSER", "emq", f"+{commands[0]}")
+        await emq.Worker(conn.queue("mail"), handle).run(until_empty=True)
+
+    assert len(ran) == 2
+
+
+@pytest.mark.parametrize(
+    ("account", "rule", "cure"),
+    [
+        (accounts.EMQ, "-sscan", "+sscan"),
+        (accounts.EMQ, "resetchannels", "&emq:{cm}:*"),
+        (accounts.EMQ, "+ping", None),
+        (accounts.GAME, "+ping", None),
+        (accounts.EARLIER, "+ping", None),
+    ],
+    ids=["no sscan", "no channel", "emq's", "the game's", "an earlier one"],
+)
+async def test_a_worker_starts_with_every_needed_permission_and_names_the_others(
+    own_real_server, caplog, account, rule, cure
+):
     async def handle(job) -> None:
         pass
 
-    async with emq.connect(accounts.create(own_real_server, accounts.EMQ, rule)) as conn:
-        jobs = conn.queue("mail")
+    async with emq.connect(accounts.create(own_real_server, account, rule)) as conn:
+        jobs = conn.queue("cm")
         await jobs.enqueue("JOB0KHTOWnGLuA", b"")
-        async with running(emq.Worker(jobs, handle)) as worker:
-            (record,) = await until(lambda: records(caplog, "emq.worker.permissions_missing"))
-            await until(lambda: worker.stats.completed)
+        await (worker := emq.Worker(jobs, handle)).run(until_empty=True)
 
-    assert cure in record.getMessage()
+    assert worker.stats.completed == 1
+    warnings = [record.getMessage() for record in records(caplog, "emq.worker.permissions_missing")]
+    assert [cure in warning for warning in warnings] == ([True] if cure else [])
+
+
+async def test_a_worker_that_could_not_ask_at_first_still_stops_for_a_missing_permission(
+    own_real_server, monkeypatch
+):
+    async def handle(job) -> None:
+        pass
+
+    monkeypatch.setattr(permissions, "RETRY_AFTER_S", 0.01)
+    async with emq.connect(accounts.create(own_real_server, accounts.EMQ, "-del")) as conn:
+        own_real_server.command("ACL", "SETUSER", "emq", "-evalsha")
+        worker = emq.Worker(conn.queue("mail"), handle)
+        run = asyncio.create_task(worker.run())
+        await until(lambda: "claiming" in str(worker._health()))  # the health check says why nothing runs
+        own_real_server.command("ACL", "SETUSER", "emq", "+evalsha")
+        with pytest.raises(emq.ServerRefused, match=r"\+del"):
+            await asyncio.wait_for(run, WITHIN_S)
 
 
 async def test_a_server_that_cannot_check_permissions_reports_none(fakeredis_url, queue):

@@ -11,7 +11,8 @@ from emq.connection import eviction
 from emq.monitoring.status import Status
 from emq.support.clock import now
 from tests.emq.django.in_process import django_project, django_task
-from tests.support.waiting import eventually
+from tests.support.log_events import records
+from tests.support.waiting import eventually, running, until
 
 pytestmark = pytest.mark.slow
 
@@ -129,3 +130,54 @@ def test_django_refuses_to_send_until_the_policy_is_corrected(own_real_server, q
             task.enqueue()
         configure(own_real_server, "noeviction")
         assert task.get_result(task.enqueue().id).status == "READY"
+
+
+@pytest.mark.parametrize("store", ["sqlalchemy", "django"])
+async def test_a_worker_runs_the_jobs_already_there_and_relays_once_the_policy_is_corrected(
+    own_real_server, make_shop, queue, caplog
+):
+    shop = make_shop(own_real_server.url)
+    await asyncio.to_thread(shop.commit, "sent before")
+    async with emq.connect(own_real_server.url) as conn:
+        await shop.relay_once(conn)
+    configure(own_real_server, "allkeys-lru")
+    await asyncio.to_thread(shop.commit, "held back")
+
+    async with emq.connect(own_real_server.url) as conn:
+        await shop.work(conn)
+        assert shop.ran == ["sent before"]
+        assert shop.rows()[-1].sent_ms is None
+        assert "noeviction" in records(caplog, "emq.outbox.failed")[0].getMessage()
+
+        async with running(shop.worker(conn, beat_ms=20)):
+            await until(lambda: problems(conn.queue(queue)), holds=lambda kinds: "refusing_server" in kinds)
+            configure(own_real_server, "noeviction")
+            await until(lambda: shop.ran == ["sent before", "held back"])
+
+
+async def test_the_health_check_fails_for_an_app_s_worker_but_not_for_a_raw_one(
+    own_real_server, make_task, queue, monkeypatch
+):
+    async def handle(job) -> None:
+        pass
+
+    monkeypatch.setattr(eviction, "REFUSAL_MAX_AGE_S", 0)
+    configure(own_real_server, "allkeys-lru")
+    app, options = make_task(own_real_server.url).app, emq.WorkerOptions(beat_ms=20)
+    async with emq.connect(own_real_server.url) as conn:
+        jobs, raw = conn.queue(queue), conn.queue("raw")
+        await raw.enqueue(emq.mint("JOB"), b"")
+        async with (
+            running(emq.Worker(jobs, emq.tasks(app), options=options)),
+            running(emq.Worker(raw, handle, options=options)) as raw_worker,
+        ):
+            status = await until(
+                lambda: Status.read([jobs, raw]), holds=lambda s: all(f.alive for f in s.facts)
+            )
+            await until(lambda: raw_worker.stats.completed)
+            assert [(each.queue, each.kind) for each in status.problems] == [(queue, "refusing_server")]
+            assert "noeviction" in status.problems[0].message
+            assert await problems(raw) == set()
+
+            configure(own_real_server, "noeviction")
+            await until(lambda: problems(jobs), holds=lambda kinds: not kinds)
