@@ -12,6 +12,8 @@ from emq.monitoring.status import Status
 from emq.support.clock import now
 from tests.emq.django.in_process import django_project, django_task
 from tests.support.log_events import records
+from tests.support.servers import Kind
+from tests.support.topologies import clustered
 from tests.support.waiting import eventually, running, until
 
 pytestmark = pytest.mark.slow
@@ -181,3 +183,15 @@ async def test_the_health_check_fails_for_an_app_s_worker_but_not_for_a_raw_one(
 
             configure(own_real_server, "noeviction")
             await until(lambda: problems(jobs), holds=lambda kinds: not kinds)
+
+
+@pytest.mark.thorough
+def test_any_primary_of_a_cluster_causes_a_refusal(make_task):
+    with clustered(Kind.VALKEY) as cluster:
+        configure(node := cluster.primaries[-1], "allkeys-lru")
+        task = make_task(cluster.url)
+        with pytest.raises(emq.NotSent, match=f":{node.port} has maxmemory-policy"):
+            task.enqueue(1)
+
+        configure(node, "noeviction")
+        assert task.enqueue(1).status() == "pending"
