@@ -71,6 +71,7 @@ async def test_no_file_holds_a_deleted_player_after_the_backups_have_rotated(mac
     await make_safety_copies(machine)
 
     async with machine.running_bot() as game:
+        await game.app.queue.command("CONFIG", "SET", "rdbcompression", "no")  # it would hide a trace
         found = find_traces(machine.folder)
         assert {name for _, name in found} >= {"name", "username", "id in SQLite", "lane"}
         assert {file.name for file in safety_copies_of(machine)} < {file for file, _ in found}
@@ -88,9 +89,6 @@ async def test_no_file_holds_a_deleted_player_after_the_backups_have_rotated(mac
         await machine.take_daily_backup()
 
         assert find_traces(machine.folder) == set()
-        # The queue server compresses its snapshot, which could hide a key from the search.
-        keys = b" ".join(await game.app.queue.command("KEYS", "*"))
-        assert not any(trace in keys for trace in TRACES.values())
 
     async with machine.running_bot() as game:
         assert await game.app.guess_lanes.paused() == [ada.id]

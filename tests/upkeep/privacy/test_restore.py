@@ -139,6 +139,15 @@ async def test_a_later_backup_protects_an_earlier_one_in_its_folder(machine, gam
     assert "missing" not in output
 
 
+async def test_the_deletion_of_an_earlier_account_spares_the_present_one(machine, game_of_three):
+    earlier = NOW - timedelta(microseconds=1)
+    file.append(file.file_in(machine.folder, BOT_ID), {Deletion.of(ADA, earlier), Deletion.of(BO, NOW)})
+
+    await machine.run("restore", "--replace", game_of_three)
+
+    assert names(machine) == {"Ada", "Cy"}
+
+
 async def test_a_bot_repeats_what_a_provider_has_rolled_back_before_it_serves_anyone(machine, game_of_three):
     machine.backups.mkdir()
     await machine.run("player", "forget", "Ada", "--yes")
