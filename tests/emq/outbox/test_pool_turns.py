@@ -154,6 +154,8 @@ async def test_jobs_wait_for_the_pool_of_flask_sqlalchemy_without_an_outbox(
     web.config["SQLALCHEMY_DATABASE_URI"] = f"sqlite:///{tmp_path / 'shop.sqlite3'}"
     web.config["SQLALCHEMY_ENGINE_OPTIONS"] = POOL_OF_ONE
     db, app = SQLAlchemy(web), emq.App(valkey_url, middleware=[lambda job: web.app_context()])
+    with web.app_context():
+        db.engine.pool._timeout = TIMEOUT_S  # Flask-SQLAlchemy rounds the option down to whole seconds
 
     def report() -> None:
         db.session.connection()
