@@ -65,7 +65,7 @@ def edit(site: Site, finish_tasks: Callable[[], object]) -> dict[str, object]:
 def edit_with_worker(site: Site, queue: emq.sync.Queue) -> dict[str, object]:
     def is_idle() -> bool:
         assert worker.poll() is None
-        unsent = site.query("SELECT id FROM emq_outbox WHERE sent_ms IS NULL")
+        unsent = site.has_outbox and site.query("SELECT id FROM emq_outbox WHERE sent_ms IS NULL")
         counts = queue.counts()
         return not (unsent or counts.waiting or counts.active or counts.scheduled)
 
@@ -75,25 +75,36 @@ def edit_with_worker(site: Site, queue: emq.sync.Queue) -> dict[str, object]:
     return content
 
 
+_immediate_content: dict[str, dict[str, object]] = {}
+"""What a site holds after `edit` on the immediate backend, for each kind of database. It is costly to find out."""
+
+
 @pytest.fixture
-def second_database_url(empty_database_url: str):
+def expected_content(tmp_path: Path, empty_database_url: str) -> dict[str, object]:
     url = make_url(empty_database_url)
-    is_sqlite = url.get_backend_name() == "sqlite"  # each site has its own file
-    with contextlib.nullcontext(empty_database_url) if is_sqlite else postgres_database(url) as second:
-        yield second
+    if (kind := url.get_backend_name()) not in _immediate_content:
+        is_sqlite = kind == "sqlite"  # each site has its own file
+        with contextlib.nullcontext(empty_database_url) if is_sqlite else postgres_database(url) as own_url:
+            _immediate_content[kind] = edit(Site(tmp_path / "immediate", own_url, None), lambda: None)
+    return _immediate_content[kind]
 
 
+@pytest.mark.parametrize("has_outbox", [True, False], ids=["outbox", "direct"])
 def test_editing_ends_as_with_the_immediate_backend(
-    tmp_path: Path, empty_database_url: str, second_database_url: str, emq_server: str
+    tmp_path: Path,
+    empty_database_url: str,
+    emq_server: str,
+    has_outbox: bool,
+    expected_content: dict[str, object],
 ) -> None:
-    site = Site(tmp_path / "emq", empty_database_url, emq_server)
+    site = Site(tmp_path / "emq", empty_database_url, emq_server, has_outbox)
     with emq.sync.Producer(f"{emq_server}{'&' if '?' in emq_server else '?'}db=9") as producer:
         content = edit_with_worker(site, producer.queue("default"))
         counts = producer.queue("default").counts()
 
     assert (counts.dead, counts.failed) == (0, 0)
     assert counts.completed > 100
-    assert content == edit(Site(tmp_path / "immediate", second_database_url, None), lambda: None)
+    assert content == expected_content
     assert content["found"] == {
         "walrus": ["story10", "story11", "story7", "story8"],
         "penguin": ["update1", "update2", "update4", "update5"],

@@ -31,11 +31,16 @@ class Article(Page):
     search_fields = [*Page.search_fields, index.SearchField("body")]
 """
 
+WITHOUT_OUTBOX = """
+INSTALLED_APPS.remove("emq.django.outbox")
+del TASKS["default"]["OPTIONS"]["OUTBOX"]
+"""
 
-def documented_settings(word: str) -> str:
-    """Return the block of settings in django.md that has this word, without the line that stands for one's own apps."""
+
+def documented_settings() -> str:
+    """Return the only settings in django.md, without the line that stands for one's own apps."""
     blocks = re.findall(r"```python\n(.*?)```", (ROOT / "docs/emq/django.md").read_text("utf-8"), re.S)
-    (block,) = [block for block in blocks if word in block]
+    (block,) = [block for block in blocks if "TASKS = " in block]
     return re.sub(r"(?m)^INSTALLED_APPS = .*", "", block)
 
 
@@ -44,10 +49,14 @@ class Site:
 
     Args:
         queue_url: the queue server. Without one, the project keeps Django's default backend, the immediate one.
+        has_outbox: keep the manual's ``OUTBOX`` option and its app.
     """
 
-    def __init__(self, folder: Path, database_url: str, queue_url: str | None) -> None:
+    def __init__(
+        self, folder: Path, database_url: str, queue_url: str | None, has_outbox: bool = False
+    ) -> None:
         self.folder = folder
+        self.has_outbox = has_outbox
         self._env = os.environ | {"DJANGO_SUPERUSER_PASSWORD": PASSWORD, "PYTHONUNBUFFERED": "1"}
         self._url = sa.make_url(database_url)
         folder.mkdir()
@@ -61,8 +70,7 @@ class Site:
             self._url = self._url.set(database=str(folder / "db.sqlite3"))
         if queue_url is not None:
             self._env["REDIS_URL"] = queue_url
-            self._configure(documented_settings("TASKS = "))
-            self._configure(documented_settings('"pool"') if is_postgres else "")
+            self._configure(documented_settings() + ("" if has_outbox else WITHOUT_OUTBOX))
 
         self.manage("makemigrations", "home")
         self.manage("migrate")
@@ -123,7 +131,7 @@ def _postgres_settings(url: sa.URL) -> str:
     database = {
         "ENGINE": "django.db.backends.postgresql",
         "NAME": options.pop("dbname"),
-        "OPTIONS": options,
+        "OPTIONS": options | {"pool": True},
         "ATOMIC_REQUESTS": True,
     }
     return f"DATABASES['default'] = {database}\nINSTALLED_APPS += ['django.contrib.postgres']\n"
