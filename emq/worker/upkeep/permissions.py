@@ -14,9 +14,11 @@ from ...scripts import script
 
 RETRY_AFTER_S = 1.0
 
-OPTIONAL_COMMANDS = frozenset({"hkeys", "publish", "scan", "smembers", "sscan", "unlink", "zremrangebyscore"})
-"""The commands that no job's outcome depends on. Scripts use them for events, for counts and for an operator's
-commands. Without any other command of lua/permissions.lua, a job could be lost, repeated or left waiting.
+OPTIONAL_COMMANDS = frozenset(
+    {"hkeys", "hscan", "publish", "scan", "smembers", "sscan", "unlink", "zrangebylex", "zremrangebyscore"}
+)
+"""The commands that no job's outcome depends on. Scripts use them for events, counts, repairs and the deletion of
+old data. Without any other command of lua/permissions.lua, a job could be lost, repeated or left waiting.
 """
 
 log: logging.Logger = logging.getLogger("emq.worker")
@@ -61,7 +63,7 @@ class PermissionCheck:
         _require_needed(self._queue, commands)
         if commands:
             log.warning(
-                "the server account lacks permissions, so the events, the counts or the repair of queue %s may fail. "
+                "the server account lacks permissions, so the events, counts or upkeep of queue %s may fail. "
                 "Add %s to its ACL",
                 self._queue.name,
                 _acl_rules(self._queue, commands),

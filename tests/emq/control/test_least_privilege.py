@@ -108,7 +108,7 @@ async def test_jobs_of_every_kind_run_without_the_optional_permissions(
         ids = await run_tasks(conn, engine)
         engine.dispose()
 
-        assert await conn.queue("cm").dead_letters.ids() == [ids["dead"]]
+        assert await conn.queue("cm").admin.states(ids.values()) == ["dead", "scheduled"]
 
 
 @pytest.mark.parametrize("flags", [(), pytest.param(("--processes", "1"), marks=pytest.mark.thorough)])
