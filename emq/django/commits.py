@@ -14,6 +14,7 @@ from django.db import connections, transaction
 
 from ..queue.outgoing import Outgoing
 from ..queue.validation import encode_payload
+from ..results import described
 
 log: logging.Logger = logging.getLogger("emq.django")
 
@@ -94,12 +95,14 @@ class UnsentTask:
         try:
             with savepoint:
                 self._send()
-        except Exception:
-            log.exception(
-                "cannot enqueue %s (job %s) after the commit of database %r, so the task may never run",
+        except Exception as error:
+            # The traceback is left out, because an error report would show its variables, such as the server's URL.
+            log.error(
+                "cannot enqueue %s (job %s) after the commit of database %r, so the task may never run: %s",
                 self._task,
                 self.job.id,
                 alias,
+                described(error),
                 extra={"event_key": "emq.django.send_failed"},
             )
 

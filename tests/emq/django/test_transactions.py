@@ -194,8 +194,9 @@ def test_a_failed_send_is_logged_and_skips_no_other_callback(task, sent, monkeyp
         kept = task.enqueue()
 
     (error,) = records(caplog, "emq.django.send_failed")
-    assert (error.levelname, error.exc_info[0]) == ("ERROR", emq.NotSent)
+    assert (error.levelname, error.exc_info) == ("ERROR", None)
     assert task.module_path in error.getMessage()
+    assert "the server is down" in error.getMessage()
     assert "hunter2" not in caplog.text
     assert (sent(), exists(lost), exists(kept)) == (1, False, True)
 
