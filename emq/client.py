@@ -8,6 +8,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, ParamSpec
 
 from .backoff import until_reached
+from .connection.isolation import url_in_use
 from .connection.native import NativeSupport, Wire
 from .connection.transport import REMEMBER_MS, log
 from .connection.urls import parse_url
@@ -112,7 +113,9 @@ async def connect(
     if node is not None:
         set_node(node)
     remember_ms = as_ms(remember_ms, "remember_ms")
-    open_connection = functools.partial(open_connector, url, wire, remember_ms, check_eviction=True)
+    open_connection = functools.partial(
+        open_connector, url_in_use(url), wire, remember_ms, check_eviction=True
+    )
     conn = await until_reached(
         open_connection, f"the queue server at {parse_url(url).display_url}", log, as_seconds(within_s)
     )

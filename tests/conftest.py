@@ -49,6 +49,12 @@ def pytest_configure() -> None:
             os.environ.setdefault("PYTEST_DEBUG_TEMPROOT", str(_RAM_DISK))
 
 
+def pytest_collectstart(collector: pytest.Collector) -> None:
+    """Let apps use their own URLs, because our tests start the servers that they name."""
+    if isinstance(collector, pytest.Session):
+        collector.add_marker("emq_real_server")
+
+
 @pytest.fixture
 def game_setup(game_setup: Setup) -> Setup:
     """Sweep only when a test asks, with `game.sweep` or `game.pass_time`, unless it sets ``sweep_seconds``."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import inspect
-import os
 import sys
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import AbstractContextManager
@@ -15,7 +14,8 @@ from zoneinfo import ZoneInfo
 
 from .. import sync
 from ..backoff import Backoff
-from ..connection.urls import DEFAULT_URL, parse_url, url_text
+from ..connection.isolation import application_url
+from ..connection.urls import parse_url
 from ..durations import Duration
 from ..errors import EmqError, MalformedArgument
 from ..keys import Keyspace
@@ -113,7 +113,7 @@ class App:
     @property
     def url(self) -> str:
         """The queue server's URL, including any credentials. Changing it after first use raises `emq.EmqError`."""
-        return url_text(self._url or os.environ.get("REDIS_URL") or DEFAULT_URL)
+        return application_url(self._url)
 
     @url.setter
     def url(self, url: str | None) -> None:

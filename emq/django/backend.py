@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import os
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from typing import Any, Self
@@ -13,7 +12,7 @@ from django.db import DEFAULT_DB_ALIAS
 from django.utils import timezone
 from django.utils.crypto import constant_time_compare
 
-from ..connection.urls import DEFAULT_URL
+from ..connection.isolation import application_url
 from ..durations import Duration
 from ..errors import MalformedQueue
 from ..ids import mint
@@ -33,7 +32,7 @@ from .commits import find_unsent, send_after_commits
 from .declarations import check_arguments, declare, discover, find, options_of, warn_if_in_script
 from .error_reports import without_connection_frames
 from .framework import BaseTaskBackend, InvalidTask, TaskResultDoesNotExist, check_version, signals
-from .isolation import is_testing, private_url
+from .isolation import is_testing, url_for_tests
 from .outbox.migrating import check_migration_order
 from .outbox.store import DjangoOutbox
 from .project import project_stamp
@@ -74,7 +73,7 @@ class EmqBackend(_VersionChecked):
 
     def __init__(self, alias: str, params: Mapping[str, Any]) -> None:
         super().__init__(alias, params)
-        self.url: str = str(self.options.get("URL") or os.environ.get("REDIS_URL") or DEFAULT_URL)
+        self.url: str = application_url(str(self.options.get("URL") or ""))
         if (db := self.options.get("DB")) is not None:
             self.url += ("&" if "?" in self.url else "?") + urlencode({"db": db})
         self.result_ttl: Duration = self.options.get("RESULT_TTL", DEFAULT_RESULT_TTL)
@@ -91,7 +90,7 @@ class EmqBackend(_VersionChecked):
         Raises:
             ImproperlyConfigured: a test needs a private server, and none can be started.
         """
-        return (self.test_url or private_url()) if is_testing() else self.url
+        return url_for_tests(self.test_url) if is_testing() else self.url
 
     def validate_task(self, task: Any) -> None:
         """Raise ``InvalidTask`` if the backend cannot run the task. Django calls this when a task is declared."""

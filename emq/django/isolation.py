@@ -9,6 +9,7 @@ from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 
 from ..app.producer import AppProducer
+from ..connection.isolation import test_urls
 from ..errors import NoServer
 
 
@@ -38,6 +39,12 @@ def is_testing() -> bool:
     return hasattr(state, "saved_data")
 
 
+def url_for_tests(test_url: object) -> str:
+    """Return a backend's ``TEST_URL``, which the pytest plugin then leaves as it is, or else the private server."""
+    test_urls.add(url := str(test_url or private_url()))
+    return url
+
+
 def private_url() -> str:
     """Return the URL of the test process's own queue server, starting it if necessary."""
     from ..embedded.temporary import process_server_url  # deferred: only tests need it
@@ -59,7 +66,7 @@ def app_test_url() -> str | None:
     if not is_testing():
         return None
     urls = (backend.get("OPTIONS", {}).get("TEST_URL") for backend in getattr(settings, "TASKS", {}).values())
-    return next((str(url) for url in urls if url), None) or private_url()
+    return url_for_tests(next(filter(None, urls), None))
 
 
 AppProducer.find_test_url = app_test_url

@@ -8,12 +8,14 @@ import functools
 import logging
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
-from typing import Any, Literal, NamedTuple, Protocol, TypeAlias, TypeVar
+from typing import Any, Literal, NamedTuple, Protocol, TypeAlias, TypeVar, cast
 
+from ..connection import isolation
 from ..errors import OutboxError
 from ..results import described
 from ..support.interrupts import reraise_if_interrupt
 from ..sync import Producer
+from .private_rows import PrivateTable
 from .rows import Row
 
 T = TypeVar("T")
@@ -96,8 +98,8 @@ class Backlog(NamedTuple):
 class Table(Protocol):
     """The outbox table, on a connection that is opened at first use. A missing table raises ``OutboxError``."""
 
-    def take(self, now_ms: int, limit: int) -> list[Row]:
-        """Return and `lock` the rows that are due, unsent ones first.
+    def take(self, now_ms: int, limit: int, *, since_ms: int | None = None) -> list[Row]:
+        """Return and `lock` the rows that are due, unsent ones first, except those that were due before ``since_ms``.
 
         A large row is returned without its payload and options.
         """
@@ -164,6 +166,15 @@ class Store(ABC):
     def _engines(self) -> list[Any]:
         """Return the SQLAlchemy engines that the table is in, so that jobs can wait for their pools."""
         return []
+
+    def _first_due_ms(self) -> int:
+        """Return the due time of a new row. It is 0, except in a test; see `emq.outbox.private_rows`."""
+        return isolation.current.test_due_ms if isolation.current else 0
+
+    def _relay_table(self, *, own_connection: bool) -> Table:
+        """Return the table as a relay sees it."""
+        table = self._table(own_connection=own_connection)
+        return cast(Table, PrivateTable(table, self._first_due_ms)) if self._first_due_ms() else table
 
     def _bridge(self) -> RunBlocking | None:
         """If the driver is async, return the function through which a table's methods must be called."""

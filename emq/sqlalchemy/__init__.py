@@ -9,6 +9,8 @@ with Session(engine) as session, session.begin():
 
 from __future__ import annotations
 
+import functools
+import os
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -20,11 +22,12 @@ except ModuleNotFoundError as _missing:
     ) from None
 
 from ..errors import MalformedArgument, OutboxError
+from ..outbox.private_rows import used_stores
 from ..outbox.rows import TABLE_NAME
 from ..outbox.store import AppOutbox, RunBlocking, Table, warn_if_unsupported
 from ..sync import Producer
 from . import lookups
-from .engines import display, is_async, is_same_database
+from .engines import can_copy_pool, display, is_async, is_same_database
 from .table import CoreTable, define_table, explaining
 from .transactions import connection_of, guard_savepoint, wake_after_commit, watch
 
@@ -107,9 +110,17 @@ class Outbox(AppOutbox):
         # one tenant's schema. Workers read only the table that the outbox's engine sees, so the insert uses that
         # engine's map instead of the connection's.
         options = {"schema_translate_map": own.get_execution_options().get("schema_translate_map")}
+        if due_ms := self._first_due_ms():
+            rows = [row | {"due_ms": due_ms} for row in rows]
+            self._note_use_in_test(own)
         with explaining(self.table, own):
             connection.execute(self._insert_statement, rows, execution_options=options)
         wake_after_commit(connection, producer, (row["queue"] for row in rows))
+
+    def _note_use_in_test(self, engine: sa.Engine) -> None:
+        """Have the test session delete its rows at its end, when the function that returns the engine may not work."""
+        if can_copy_pool(engine):  # an in-memory database ends with the process
+            used_stores[engine.url, self.table.fullname] = functools.partial(_reopen, engine, self.table)
 
     async def _ainsert(self, transaction: Any, rows: Sequence[dict[str, Any]], producer: Producer) -> None:
         transaction = transaction() if is_async(transaction, "async_scoped_session") else transaction
@@ -154,3 +165,10 @@ class Outbox(AppOutbox):
         # code in that greenlet. The session is created only to provide `run_sync`, and never connects.
         session = AsyncSession()
         return lambda function: session.run_sync(lambda _: function())
+
+
+def _reopen(engine: sa.Engine, table: sa.Table) -> Outbox | None:
+    """Return the outbox in this table, unless its SQLite file is gone. Connecting would create the file again."""
+    if engine.name == "sqlite" and not os.path.exists(engine.url.database or ""):
+        return None
+    return Outbox(engine, table.metadata, name=table.name)

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import copy
 import threading
 from collections.abc import Callable, Iterator
 from typing import Any, TypeAlias, TypeVar, cast
@@ -75,7 +76,7 @@ class _Lender:
 
     def run_in_pool(self, engine: sa.Engine, lookup: Lookup[T]) -> T:
         """Run a lookup on one of the pool's connections, or raise `_NoRoom`."""
-        with self._connect(engine) as connection:
+        with self._connect(engine) if can_copy_pool(engine) else _shared_connection(engine) as connection:
             return lookup(connection)
 
     async def run_on_async_spare(self, engine: sa.Engine, lookup: Lookup[T], bridge: RunBlocking) -> T:
@@ -90,7 +91,7 @@ class _Lender:
 
     def _connect(self, engine: sa.Engine) -> sa.Connection:
         pool: Any = engine.pool
-        if (limit := pool_limit(pool)) is None or not can_copy_pool(engine):
+        if (limit := pool_limit(pool)) is None:
             return engine.connect()
         # SQLAlchemy has no checkout that never waits, so a request can still take the free connection first. The lookup
         # then waits in line, and its claim sends the next lookups to the spare connection, so that the line moves.
@@ -165,6 +166,26 @@ class _AsyncSpare:
                 if len(self.users) == 1:
                     async with self._turn:
                         await bridge(self._connection.close)
+
+
+@contextlib.contextmanager
+def _shared_connection(engine: sa.Engine) -> Iterator[sa.Connection]:
+    """Yield a connection to in-memory SQLite, which leaves the caller's transaction open if there is one.
+
+    Such a pool gives the lookup the very connection that the caller is using, so the lookup's rollback or commit would
+    be the caller's. It therefore goes through a copy of the dialect that does neither.
+    """
+    dialect: Any = copy.copy(engine.dialect)
+    twin = sa.Engine(engine.pool, dialect, engine.url, execution_options=engine.get_execution_options())
+    with twin.connect() as connection:
+        if cast(Any, connection.connection.driver_connection).in_transaction:
+            dialect.do_commit = dialect.do_rollback = lambda _: None
+        try:
+            yield connection
+        finally:
+            # The pool rolls back a returned connection, unless closing it has just ended a transaction.
+            if not connection.in_transaction():
+                connection.begin()
 
 
 @contextlib.contextmanager

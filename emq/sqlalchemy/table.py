@@ -67,8 +67,11 @@ class CoreTable:
         self._connection = connection
         self._select_heads = sa.select(*table.c[HEAD_COLUMNS])
 
-    def take(self, now_ms: int, limit: int) -> list[Row]:
-        return self._rows(self._select_due, now_ms=now_ms, limit=limit)
+    def take(self, now_ms: int, limit: int, *, since_ms: int | None = None) -> list[Row]:
+        due = (
+            self._select_due if since_ms is None else self._select_due.where(self._table.c.due_ms >= since_ms)
+        )
+        return self._rows(due, now_ms=now_ms, limit=limit)
 
     def lock(self, ids: Sequence[int]) -> list[int]:
         if self._engine.name == "sqlite":
@@ -135,7 +138,7 @@ class CoreTable:
             self._own_pool.dispose()
 
     @functools.cached_property
-    def _select_due(self) -> sa.Executable:
+    def _select_due(self) -> sa.Select[Any]:
         c, limit = self._table.c, sa.bindparam("limit", type_=sa.Integer, literal_execute=True)
         job = [sa.case((c.size <= LARGE_BYTES, column)) for column in c[JOB_COLUMNS]]
         due = self._select_heads.add_columns(*job).where(c.due_ms <= sa.bindparam("now_ms"))

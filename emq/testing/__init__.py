@@ -1,6 +1,7 @@
 """Test helpers: pytest fixtures for a queue server, a worker that stops when the queue is empty, and fake jobs.
 
-Enable it with ``pytest_plugins = ["emq.testing"]`` in the top-level conftest.py. Async tests need ``pytest-asyncio``.
+Enable it with ``addopts = -p emq.testing``. From then on, no app reaches its real server. Async tests need
+``pytest-asyncio``.
 """
 
 from __future__ import annotations
@@ -26,14 +27,15 @@ except ImportError:
         return pytest.fixture(name=function.__name__)(lambda: pytest.fail(message, pytrace=False))
 
 
-from .. import client, sync
+from .. import sync
 from ..app.application import App
 from ..app.job import HeldJob, JobRecords
 from ..app.lease import Lease
 from ..backoff import fixed
 from ..client import connect
+from ..connection.isolation import test_urls
 from ..durations import Duration
-from ..embedded.temporary import empty_process_server, process_server_url, temporary_server
+from ..embedded.temporary import empty_process_server, temporary_server
 from ..errors import Died, EmqError, LeaseLost, MalformedArgument
 from ..ids import mint
 from ..monitoring.stats import WorkerStats
@@ -49,6 +51,7 @@ from ..worker.tasks.apps import tasks
 from ..worker.worker import Worker
 from ..worker.workload import Workload
 from ._engines import shares_one_connection
+from ._isolation import Isolator, private_server_url, redirecting_all_to
 from ._parts import LoneWorker
 from ._turns import Turn, take_turns
 
@@ -60,16 +63,22 @@ MAX_IDLE_SKIPS = 200
 """With ``skip_delays=True``, how many delays in a row may be skipped without any job finishing or failing."""
 
 
+def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
+    """Begin the isolation. pytest calls this hook as it loads the plugin, so before it imports any application."""
+    pluginmanager.register(Isolator())
+
+
 @contextlib.contextmanager
 def queue_server() -> Iterator[str]:
     """Start a private queue server without persistence, yield its URL, and stop it afterwards."""
     with temporary_server() as url:
+        test_urls.add(url)
         yield url
 
 
 @pytest.fixture(scope="session")
 def _emq_server() -> str:
-    return process_server_url()
+    return private_server_url()
 
 
 @pytest.fixture
@@ -95,17 +104,13 @@ def emq_worker(emq_server: str) -> Iterator[Callable[..., WorkerStats]]:
             assert emq_worker(app).completed == 1
 
     During the test, every `emq.App`, `emq.sync.Producer` and new `emq.connect` uses the test server, whatever URL it
-    was given. Async connectors that were already open, and other processes, are not redirected.
+    was given. Async connectors that were already open, and processes that the test starts, are not redirected.
 
     The function takes an app, with ``options``, ``skip_delays`` or ``raise_errors``. It runs the app's queues in turn,
     including those that calls have chosen. Or it takes a queue's name or an `emq.sync.Queue`, followed by the other
     arguments of `run_until_empty`. Each call enters the app's lifespan, and all the calls of one test use the same
     event loop.
     """
-    open_connector = client.open_connector
-
-    async def open_test_connector(_url: str, _wire: object, *args: Any, **kwargs: Any) -> Connector:
-        return await open_connector(emq_server, "auto", *args, **kwargs)
 
     def run(queue: App | str | sync.Queue, /, *args: Any, **kwargs: Any) -> WorkerStats:
         async def work(conn: Connector) -> WorkerStats:
@@ -120,12 +125,8 @@ def emq_worker(emq_server: str) -> Iterator[Callable[..., WorkerStats]]:
         return producer.queue("default").call(lambda any_queue: work(any_queue.conn))
 
     # The worker has its own producer, so that a task can make blocking calls to the application's.
-    # The test's own `monkeypatch` fixture is not used, because its `undo()` would end the redirection.
-    with pytest.MonkeyPatch.context() as patch, sync.Producer(emq_server) as producer:
-        patch.setattr(client, "open_connector", open_test_connector)
-        sync._disconnect_all()
+    with redirecting_all_to(emq_server), sync.Producer(emq_server) as producer:
         yield run
-    sync._disconnect_all()
 
 
 async def _run_queues(

@@ -136,4 +136,6 @@ class _PooledDatabase(Database):
         self._close_timeout_s = None  # the test needs the connection back
 
     def _connect(self) -> Connection:
-        return Connection(self._store._table(), self._store._bridge() or self._run_blocking)
+        return Connection(
+            self._store._relay_table(own_connection=False), self._store._bridge() or self._run_blocking
+        )

@@ -12,6 +12,7 @@ from django.apps import apps
 from django.db import DatabaseError, connections, transaction
 from django.db.models import Case, Count, F, Max, Min, Q, When
 
+from ...connection import isolation
 from ...errors import OutboxError
 from ...outbox.rows import HEAD_COLUMNS, JOB_COLUMNS, KEPT, LARGE_BYTES, TABLE_NAME, Row, new_row
 from ...outbox.store import (
@@ -45,13 +46,17 @@ class DjangoOutbox(Store):
         """Add a job in the current transaction, and wake a relay after its commit."""
         warn_if_unsupported(connections[self.database].vendor)
         with _rows(self.database) as rows:
-            rows.create(**new_row(job))
+            rows.create(**new_row(job) | {"due_ms": self._first_due_ms()})
         if transaction.get_autocommit(self.database) or connections[self.database].in_atomic_block:
             transaction.on_commit(lambda: wake(producer, [job.queue]), self.database)
 
     def find(self, job_id: str) -> Row | None:
         """Return a job's row. The caller sees the rows of its own transaction too."""
         return self._table().first("job_id", job_id)
+
+    def _first_due_ms(self) -> int:
+        """All tests share one due time, because Django resets the table between them, and keeps a class's test data."""
+        return isolation.current.session_due_ms if isolation.current else 0
 
     def _table(self, *, own_connection: bool = False) -> Table:
         return _Table(self.database, own_connection)
@@ -66,10 +71,12 @@ class _Table:
         self._is_prepared = False
         self._atomic = contextlib.ExitStack()
 
-    def take(self, now_ms: int, limit: int) -> list[Row]:
+    def take(self, now_ms: int, limit: int, *, since_ms: int | None = None) -> list[Row]:
         job = [Case(When(size__lte=LARGE_BYTES, then=F(column))) for column in JOB_COLUMNS]
         with self._query(locks=True) as rows:
             due = rows.filter(due_ms__lte=now_ms).order_by("due_ms", "id")
+            if since_ms is not None:
+                due = due.filter(due_ms__gte=since_ms)
             return list(starmap(Row, due.values_list(*HEAD_COLUMNS, *job)[:limit]))
 
     def lock(self, ids: Sequence[int]) -> list[int]:

@@ -25,6 +25,7 @@ from typing import Any, cast
 
 from ...app.arguments import parse_payload
 from ...app.definition import TaskDefinition
+from ...connection import isolation
 from ...queue.running_job import RunningJob, current_job
 from ...results import DONE
 from ...support.background import run_now
@@ -60,7 +61,9 @@ def main() -> None:
     outlive_terminal()
     escape_unencodable()
     while True:
-        location, sys.argv, log_level, options, decimal_fields, job = json.loads(_receive(channel))
+        location, sys.argv, log_level, options, decimal_fields, job, test = json.loads(_receive(channel))
+        if test:
+            _isolate(*test)
         try:
             runner = _load(Location(*location))
         except BaseException as error:
@@ -90,6 +93,11 @@ def _start_logging(level: int) -> None:
     handler.setFormatter(SafeFormatter(LOG_LAYOUT_WITH_PID))
     logging.basicConfig(handlers=[handler])
     logging.root.setLevel(level)
+
+
+def _isolate(url: str, *due_times: int) -> None:
+    """Send the jobs that a task enqueues to the server of the test that runs the task."""
+    isolation.current = isolation.Isolation(lambda: url, True, *due_times)
 
 
 def _ignore(*_: object) -> None:

@@ -23,6 +23,7 @@ from typing import Any, TypeAlias
 
 from ...app.definition import TaskDefinition
 from ...app.job import HeldJob
+from ...connection import isolation
 from ...errors import MalformedArgument, ProcessDied
 from ...queue.running_job import RunningJob, running_job
 from ...results import DONE, Again
@@ -162,6 +163,7 @@ class _Child:
         """Have the child import a task. If that fails, kill the child."""
         location, options, job = source
         too_slow = ProcessDied(f"the task's process did not start within {START_TIMEOUT_S} s")
+        test = isolation.current
         # The lifespan does not run in the child, so the child needs the decimal context that it left.
         setup = [
             location,
@@ -170,6 +172,7 @@ class _Child:
             options,
             encode_decimal_context(decimal.getcontext()),
             job,
+            test and [test.server_url(), test.session_due_ms, test.test_due_ms],
         ]
         reply = await self.ask(json.dumps(setup).encode(), START_TIMEOUT_S, too_slow)
         try:

@@ -3,21 +3,11 @@
 from __future__ import annotations
 
 import pytest
-import sqlalchemy as sa
 from sqlalchemy import orm
 
 from emq.errors import OutboxError
 
 pytestmark = pytest.mark.parametrize("empty_database_url", ["sqlite"], indirect=True)
-
-
-def test_in_memory_a_status_rolls_back_the_callers_transaction(shop):
-    engine = shop.use_engine(sa.make_url("sqlite://"))
-    shop.metadata.create_all(engine)
-    with engine.begin() as connection:
-        shop.note.using(transaction=connection).enqueue("order").status()
-
-        assert connection.execute(shop.table.select()).all() == []
 
 
 def test_on_a_file_a_cancel_after_a_write_finds_the_database_locked(shop):

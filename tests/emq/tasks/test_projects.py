@@ -314,10 +314,10 @@ async def test_worker_records_itself_again_after_the_server_restarts_empty(own_r
         emq.connect(own_real_server.url) as conn,
         running(emq.Worker(conn.queue("default"), service("shop").workload, options=OPTIONS)),
     ):
-        await until(lambda: own_real_server.command("ZCARD", KEYS.projects))
+        await until(lambda: own_real_server.command("ZCARD", KEYS.projects) == b":1\r\n")
         own_real_server.command("FLUSHALL")
         own_real_server.command("CLIENT", "KILL", "TYPE", "normal")
-        await until(lambda: own_real_server.command("ZCARD", KEYS.projects))
+        await until(lambda: own_real_server.command("ZCARD", KEYS.projects) == b":1\r\n")
 
 
 # Stamps

@@ -1,0 +1,96 @@
+"""The part of the plugin that needs no fixture: it keeps applications off their real server for the whole session."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import itertools
+import secrets
+from collections.abc import Iterator
+from dataclasses import replace
+from functools import partial
+
+import pytest
+
+from .. import sync
+from ..connection import isolation
+from ..connection.isolation import Isolation
+from ..embedded.temporary import process_server_url
+from ..errors import OutboxError
+from ..outbox import private_rows
+from ..outbox.database import Database
+from ..outbox.store import Store
+
+MARKER = "emq_real_server"
+
+_FIRST_DUE_MS, _SESSION_BITS, _TEST_BITS = 2**62, 36, 24
+
+
+def private_server_url() -> str:
+    """Return the URL of this process's test server, and start it if necessary."""
+    isolation.test_urls.add(url := process_server_url())
+    return url
+
+
+class Isolator:
+    """A pytest plugin that isolates its session from the moment it is created."""
+
+    def __init__(self) -> None:
+        first_ms = _FIRST_DUE_MS + (secrets.randbits(_SESSION_BITS) << _TEST_BITS)
+        self._due_times = itertools.count(
+            first_ms + 2, 2
+        )  # each is followed by one for the rows that were sent
+        self._isolation = Isolation(private_server_url, False, first_ms, next(self._due_times))
+        self._outer = isolation.current
+        _switch_to(self._isolation)
+
+    def pytest_configure(self, config: pytest.Config) -> None:
+        config.addinivalue_line(
+            "markers",
+            f"{MARKER}: let apps use their own URLs and outbox rows, unless the test uses emq_worker",
+        )
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_setup(self, item: pytest.Item) -> None:
+        is_real = item.get_closest_marker(MARKER) and "emq_worker" not in getattr(item, "fixturenames", ())
+        _switch_to(None if is_real else replace(self._isolation, test_due_ms=next(self._due_times)))
+
+    def pytest_unconfigure(self) -> None:
+        _switch_to(None)
+        while private_rows.used_stores:
+            _, reopen = private_rows.used_stores.popitem()
+            if (store := reopen()) is not None:
+                asyncio.run(self._delete_rows(store))
+        _switch_to(self._outer)
+
+    async def _delete_rows(self, store: Store) -> None:
+        """Delete the rows that the tests have left. Their database or table may be gone by now."""
+        first_ms = self._isolation.session_due_ms
+        delete = partial(
+            private_rows.delete_rows, first_due_ms=first_ms, last_due_ms=first_ms + 2**_TEST_BITS - 1
+        )
+        database = Database(store)
+        with contextlib.suppress(OutboxError):
+            async with database.session() as connection:
+                await connection.run(delete)
+        await database.disconnect()
+
+
+@contextlib.contextmanager
+def redirecting_all_to(url: str) -> Iterator[None]:
+    """Send every new connection to ``url`` during the block, and make every producer open a new one."""
+    before = isolation.current
+    due_times = (before.session_due_ms, before.test_due_ms) if before else ()
+    isolation.current = Isolation(lambda: url, True, *due_times)
+    sync._disconnect_all()
+    try:
+        yield
+    finally:
+        isolation.current = before
+        sync._disconnect_all()
+
+
+def _switch_to(new: Isolation | None) -> None:
+    old, isolation.current = isolation.current, new
+    if (old is None) != (new is None):
+        sync._disconnect_all()
