@@ -113,9 +113,9 @@ async def connect(
     if node is not None:
         set_node(node)
     remember_ms = as_ms(remember_ms, "remember_ms")
-    open_connection = functools.partial(
-        open_connector, url_in_use(url), wire, remember_ms, check_eviction=True
-    )
+    if (used_url := url_in_use(url)) != url:  # a test server has no native commands
+        wire = "auto"
+    open_connection = functools.partial(open_connector, used_url, wire, remember_ms, check_eviction=True)
     conn = await until_reached(
         open_connection, f"the queue server at {parse_url(url).display_url}", log, as_seconds(within_s)
     )

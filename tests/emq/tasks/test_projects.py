@@ -310,14 +310,17 @@ async def test_health_check_reports_a_left_job_that_stays(
 
 @pytest.mark.slow
 async def test_worker_records_itself_again_after_the_server_restarts_empty(own_real_server) -> None:
-    async with (
-        emq.connect(own_real_server.url) as conn,
-        running(emq.Worker(conn.queue("default"), service("shop").workload, options=OPTIONS)),
-    ):
-        await until(lambda: own_real_server.command("ZCARD", KEYS.projects) == b":1\r\n")
-        own_real_server.command("FLUSHALL")
-        own_real_server.command("CLIENT", "KILL", "TYPE", "normal")
-        await until(lambda: own_real_server.command("ZCARD", KEYS.projects) == b":1\r\n")
+    def is_recorded() -> bool:
+        return own_real_server.command("ZCARD", KEYS.projects) == b":1\r\n"
+
+    async with emq.connect(own_real_server.url) as conn:
+        worker = emq.Worker(conn.queue("default"), service("shop").workload)
+        async with running(worker):
+            await until(is_recorded)
+            await until(lambda: b"blocked_clients:1" in own_real_server.command("INFO", "clients"))
+            own_real_server.command("FLUSHALL")
+            own_real_server.command("CLIENT", "KILL", "TYPE", "normal")
+            await until(is_recorded)
 
 
 # Stamps
