@@ -220,7 +220,7 @@ async def test_keep_my_data_does_not_deny_an_earlier_deletion(game):
 
     await ada.person.press(first_prompt, keep)
     await game.rest()
-    assert not saw_message(ada, "privacy-kept")
+    assert ada.chat.messages[-1].text == message_text("refused-forgotten")
 
     await game.pass_time(minutes=1)
     await ada.says("/start")

@@ -7,7 +7,6 @@ from datetime import timedelta
 
 from codemojex.bot.commands import command, only_in_private
 from codemojex.bot.turn import Turn
-from codemojex.game.refusals import NotRegistered
 from codemojex.play.actions import privacy
 from codemojex.play.actions.types import RateLimitKind, RequestKind, Touches
 from codemojex.texts.buttons import Menu, menu
@@ -61,7 +60,7 @@ def _answer_keep(turn: Turn) -> str:
     """Answer "Keep my data". That button stays in the chat if the player confirms the deletion elsewhere."""
     registered_at = privacy.registered_at(turn.ctx)
     if registered_at is None:
-        raise NotRegistered
+        return turn.texts.say("refused-forgotten")
     if privacy.is_being_deleted(turn.ctx):
         return turn.texts.request_started(RequestKind.FORGET)
     return turn.texts.forget_cancelled(is_new_account=turn.is_button_older_than(registered_at))
