@@ -118,7 +118,7 @@ async def settled_daily(stage: Stage) -> None:
     app = stage.app(player)
     await stage.call(app, f"GET api/games/{game_id}")
     await stage.call(app, f"POST api/games/{game_id}/share")
-    await stage.say(player, "/privacy forget yes")
+    await stage.say(player, "/privacy forget no", "/privacy forget yes")
 
 
 @scene
