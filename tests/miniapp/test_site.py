@@ -52,6 +52,23 @@ def test_scripts_are_served_without_comments_and_keep_their_line_numbers(tmp_pat
     assert load_assets(tmp_path).files["static/app.js"].content == b'\n\n\nrun("/** text */");\nstop((a));\n'
 
 
+@pytest.mark.parametrize(
+    ("name", "source", "served"),
+    [
+        ("a.js", "const a = b ? [c, d] : e - -f;", "const a=b?[c,d]:e - -f;"),
+        ("a.js", r"""f("a, \" = b", 'c: "d', e);""", r"""f("a, \" = b",'c: "d',e);"""),
+        ("a.js", "f(a, `b, ${g(`c: d`)} = e`, h);", "f(a,`b, ${g(`c: d`)} = e`, h);"),
+        ("a.js", 'f(a, /[", ] ?/, "b, c");', 'f(a,/[", ] ?/, "b, c");'),
+        ("a.js", "f(() => {\n  g(\n    a,\n  );\n  b;\n});", "f(()=>{\ng(\na\n);\nb\n});"),
+        ("a.css", "a\n  b {\n  margin: 0\n    1px;\n  top: 0;\n}\n", "a\nb{margin:0\n1px;top:0}"),
+        ("a.css", 'a :not(b) [c], d { content: ", "; }', 'a :not(b) [c],d{ content:", "; }'),
+    ],
+)
+def test_only_padding_without_meaning_is_removed(tmp_path, name, source, served):
+    (tmp_path / name).write_text(source)
+    assert load_assets(tmp_path).files[f"static/{name}"].content.decode() == served
+
+
 def test_the_page_downloads_every_module_and_style_sheet_that_it_does_not_contain():
     text, _ = page()
     files = json.loads(re.search('id="boot-data".*?>(.*?)</script>', text)[1])["files"]
