@@ -10,11 +10,14 @@ import { followAppearance } from "./platform/appearance.js";
 import { onResume } from "./platform/lifecycle.js";
 import { onBack, showBack } from "./platform/telegram.js";
 import { onUpdate, state, update } from "./state.js";
+import { DOUBLE_TAP_MS, ignoreSecondTap } from "./ui/double-tap.js";
 import { handleShortcut } from "./ui/shortcuts.js";
 import { timer } from "./views/header.js";
 import { render } from "./views/render.js";
 
 const IDLE_REFRESH_MS = 15_000;
+
+let recentBackPresses = 0;
 
 const running = () => state.screen !== "loading" && !state.problem && !document.hidden;
 
@@ -26,10 +29,11 @@ function refresh() {
 onUpdate(() => {
   trackOutage();
   render();
-  showBack(canGoBack());
+  showBack(canGoBack() || recentBackPresses > 0);
   askBeforePromising();
 });
 document.addEventListener("keydown", handleShortcut);
+document.addEventListener("click", ignoreSecondTap, true);
 
 // The event stream covers only the open game, so read the session again to find a game that was started in the chat.
 onResume(() => {
@@ -46,5 +50,13 @@ setInterval(() => running() && hasCountdown() && update({}), 1000);
 
 new ResizeObserver(() => update({})).observe(/** @type {Element} */ (document.querySelector("#app")));
 followAppearance();
-onBack(goBack);
+// Telegram replaces a hidden Back button with Close, so keep the button until a double tap on it would be over.
+onBack(() => {
+  recentBackPresses++;
+  goBack();
+  setTimeout(() => {
+    recentBackPresses--;
+    update({});
+  }, DOUBLE_TAP_MS);
+});
 launch();

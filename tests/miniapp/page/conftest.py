@@ -58,9 +58,10 @@ class Phones:
         await phone.opens(chat)
         return phone
 
-    async def native(self) -> NativePhone:
-        """Return a phone that loads the app as a native client does."""
-        phone = await NativePhone.start(self._browser, self._device, (self._game.app.settings.miniapp_url,))
+    async def native(self, *, paced: bool = True) -> NativePhone:
+        """Return a phone that loads the app as a native client does. See `Phone.start` for ``paced``."""
+        allowed = (self._game.app.settings.miniapp_url,)
+        phone = await NativePhone.start(self._browser, self._device, allowed, paced=paced)
         self.all.append(phone)
         return phone
 

@@ -67,10 +67,14 @@ def fragment(init_data: str, version: str) -> str:
 class NativePhone(Phone):
     """Telegram for Android. It reports its theme, size and safe areas by itself; the test sends other events."""
 
-    async def loads(self, launch: Launch, screen: str | None = "board") -> App:
+    _has_bridge = False
+
+    async def loads(self, launch: Launch, screen: str | None = "board", version: str = "8.0") -> App:
         """Open the app, and wait for the end of loading and for ``screen``, if one is given."""
-        await self.page.add_init_script(ANDROID.script + _ANDROID_ANSWERS)
-        await self.page.goto(launch.url + fragment(launch.init_data, "8.0"))
+        if not self._has_bridge:
+            await self.page.add_init_script(ANDROID.script + _ANDROID_ANSWERS)
+            self._has_bridge = True
+        await self.page.goto(launch.url + fragment(launch.init_data, version))
         app = App(self.page.main_frame, self._screenshots)
         if screen:
             await app.shows(screen)

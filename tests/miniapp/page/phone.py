@@ -19,6 +19,12 @@ window.fromApp = [];
 addEventListener("message", ({ data }) => window === top && fromApp.push(JSON.parse(data)));
 addEventListener("securitypolicyviolation", (event) => console.error(`CSP: ${event.violatedDirective}`));
 """
+# Playwright taps faster than a person can read, so the page would take some taps for the second half of a double tap.
+_PACE = """{
+  let pausesMs = 0;
+  const delay = (event) => Object.defineProperty(event, "timeStamp", { value: event.timeStamp + (pausesMs += 1000) });
+  addEventListener("click", delay, true);
+}"""
 
 
 class Phone(Tab):
@@ -42,8 +48,15 @@ class Phone(Tab):
         page.on("dialog", lambda dialog: self.faults.append(f"a dialog: {dialog.message}"))
 
     @classmethod
-    async def start(cls, browser: Browser, device: Device, allowed: tuple[str, ...], **options: Any) -> Self:
-        """Return a phone with a blank page. ``options`` are those of Playwright's ``new_context``."""
+    async def start(
+        cls, browser: Browser, device: Device, allowed: tuple[str, ...], *, paced: bool = True, **options: Any
+    ) -> Self:
+        """Return a phone with a blank page.
+
+        Args:
+            paced: the page sees at least a second between any two taps, although the test does not wait.
+            options: those of Playwright's ``new_context``.
+        """
         context = await browser.new_context(
             viewport={"width": device.width, "height": device.height},
             color_scheme=device.scheme,
@@ -51,7 +64,7 @@ class Phone(Tab):
             # Animations make a test take twice as long, so the tests that cover them turn them on.
             **{"reduced_motion": "reduce", "has_touch": True, "is_mobile": True} | options,
         )
-        await context.add_init_script(_WATCH)
+        await context.add_init_script(_WATCH + _PACE if paced else _WATCH)
         return cls(await context.new_page(), device, allowed)
 
     async def launches(self, button: Locator | None = None, screen: str = "board") -> App:

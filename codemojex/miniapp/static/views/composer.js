@@ -79,6 +79,7 @@ function slot(symbol, index, game) {
       class: [symbol && "filled", locked && "locked", next && "next"],
       "aria-label": slotLabel(index),
       "aria-pressed": selected === index,
+      "data-repeats": true,
       ...gestures({
         tap: () => tapSlot(index),
         hold: symbol ? () => lock(index) : undefined,
@@ -109,6 +110,7 @@ function key(symbol, index, game) {
       "aria-label": hinted ? hintLabel : crossedOut ? t("key-crossed-out", { name }) : name,
       "aria-pressed": state.draft.slots.includes(symbol),
       "aria-keyshortcuts": keyLetter(index),
+      "data-repeats": true,
       ...gestures({ tap: () => tapKey(symbol), hold: () => crossOut(symbol) }),
     },
     emoji(symbol),
@@ -152,6 +154,11 @@ function toolbar(game, active) {
       { id: "submit", "aria-disabled": !ready, ...gestures({ tap: submit }) },
       t("submit"),
     ),
-    h("button.tool", { id: "erase", ...gestures({ tap: erase, hold: clear }) }, icon("erase"), t("erase")),
+    h(
+      "button.tool",
+      { id: "erase", "data-repeats": true, ...gestures({ tap: erase, hold: clear }) },
+      icon("erase"),
+      t("erase"),
+    ),
   );
 }
