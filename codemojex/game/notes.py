@@ -5,6 +5,7 @@ Notes are only a memory aid. They do not restrict or change the player's guesses
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass
 
 from codemojex.game.keyboards import Keyboard
@@ -37,3 +38,17 @@ def check_notes(notes: Notes, keyboard: Keyboard) -> Notes:
             raise PinTaken(symbol, first_index + 1)
     padding = (None,) * (keyboard.places - len(notes.locked))
     return Notes(tuple(dict.fromkeys(notes.crossed_out)), notes.locked + padding)
+
+
+def merge_notes(stored: Notes, edited: Notes, symbols: Collection[str]) -> Notes:
+    """Return the notes of ``edited`` about ``symbols``, and those of ``stored`` about the other symbols.
+
+    If both lock a symbol to one position, ``edited`` wins. Each must have an entry in ``locked`` for every position.
+    """
+    kept = (symbol for symbol in stored.crossed_out if symbol not in symbols)
+    added = (symbol for symbol in edited.crossed_out if symbol in symbols)
+    locked = (
+        new if new in symbols else None if old in symbols else old
+        for old, new in zip(stored.locked, edited.locked, strict=True)
+    )
+    return Notes((*kept, *added), tuple(locked))

@@ -18,6 +18,7 @@ from codemojex.play.actions.miniapp.types import (
     Duel,
     Ending,
     GameSnapshot,
+    RaceResult,
     Rival,
     RivalStanding,
     RoomSnapshot,
@@ -91,6 +92,7 @@ def room(snapshot: RoomSnapshot, language: Language, bot: Bot) -> Json:
         "owner": snapshot.owner,
         "members": [{"name": name(member.name, language), "you": member.you} for member in snapshot.members],
         "game_id": snapshot.game_id,
+        "last_race": snapshot.last_race and _race_result(snapshot.last_race, language),
     }
 
 
@@ -140,6 +142,11 @@ def name(text: str, language: Language) -> str:
 
 def _score(score: Feedback) -> Json:
     return {"exact": score.exact, "misplaced": score.misplaced, "points": score.points}
+
+
+def _race_result(race: RaceResult, language: Language) -> Json:
+    winner = None if race.winner is None else name(race.winner, language)
+    return {"game_id": race.game_id, "winner": winner, "won": race.won}
 
 
 def _rival(rival: Rival, language: Language) -> Json:

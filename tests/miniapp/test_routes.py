@@ -237,3 +237,27 @@ async def test_friends_join_a_room_play_and_leave(game, api):
     assert [(await api.request(blank, "DELETE", "api/room")).status for _ in range(2)] == [204, 204]
     assert (await api.ok(blank, "GET", "api/session"))["room"] is None
     assert (await api.request(blank, "POST", "api/rooms/NOPE/members")).error == (404, "no_such_room")
+
+
+async def test_a_room_names_its_last_race_for_those_who_were_members_when_it_ended(game, api):
+    ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
+
+    async def last_race(player):
+        return (await api.ok(player, "GET", "api/session"))["room"]["last_race"]
+
+    code = (await api.ok(ada, "PUT", "api/room"))["room"]["code"]
+    await bo.says(f"/join {code}", "/new")
+    first = game.games[-1]
+    assert await last_race(ada) is None
+    await bo.says(first.secret)
+    await game.pass_time(minutes=1)
+    await cy.says(f"/join {code}")
+
+    assert await last_race(ada) == {"game_id": first.id, "winner": "Bo", "won": False}
+    assert await last_race(bo) == {"game_id": first.id, "winner": "Bo", "won": True}
+    assert await last_race(cy) is None
+
+    await bo.says("/new")
+    assert await last_race(ada) is None
+    await game.pass_time(minutes=16)
+    assert await last_race(cy) == {"game_id": game.games[-1].id, "winner": None, "won": False}

@@ -46,7 +46,7 @@ class Guess(Body):
 
 
 class NewNotes(Body):
-    """The request body that replaces all of the player's notes on a game."""
+    """The request body with the player's notes on a game."""
 
     crossed_out: tuple[_Symbol, ...] = ()
     locked: tuple[_Symbol | None, ...] = ()
@@ -125,9 +125,10 @@ async def take_hint(call: Call) -> web.Response:
 
 
 async def save_notes(call: Call) -> web.Response:
-    """Replace the player's notes."""
-    body = call.body(NewNotes)
-    await call.run(games.save_notes, call.number("id"), Notes(body.crossed_out, body.locked))
+    """Replace the player's notes. If the query lists symbols, replace only the notes about those."""
+    body, only = call.body(NewNotes), call.request.query.get("only")
+    symbols = None if only is None else frozenset(only.split(","))
+    await call.run(games.save_notes, call.number("id"), Notes(body.crossed_out, body.locked), symbols)
     return no_content()
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection
+from sqlalchemy import Connection, select
 
 from codemojex.game.notes import Notes
 from codemojex.store import changes, schema
@@ -24,6 +24,15 @@ def save(tx: Connection, game_id: int, player_id: int, notes: Notes) -> None:
     }
     tx.execute(_upsert_notes(tx.dialect.name), values)
     changes.note(tx, changes.player(player_id))
+
+
+def load(tx: Connection, game_id: int, player_id: int, places: int) -> Notes:
+    """Return a player's notes on a game whose code has this many places."""
+    columns = schema.notes.c
+    is_own = columns.game_id == game_id, columns.player_id == player_id
+    row = tx.execute(select(columns.crossed_out, columns.locked).where(*is_own)).one_or_none()
+    crossed_out, locked = row or (None, None)
+    return as_notes(crossed_out, locked, places)
 
 
 def as_notes(crossed_out: str | None, locked: str | None, places: int) -> Notes:

@@ -5,12 +5,12 @@ An action that takes a game id raises `NoSuchGame` or `NotYourGame` unless the a
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass
 from enum import StrEnum
 
-from codemojex.game.notes import Notes, check_notes
+from codemojex.game.notes import Notes, check_notes, merge_notes
 from codemojex.game.refusals import (
     CannotGiveUpDaily,
     GameRefused,
@@ -147,14 +147,18 @@ def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
 
 
 @action(cost=(RateLimitKind.TAP,), touches=Touches.PLAYER)
-def save_notes(ctx: Context, game_id: int, notes: Notes) -> None:
-    """Replace the player's notes on an open game.
+def save_notes(ctx: Context, game_id: int, notes: Notes, symbols: Collection[str] | None = None) -> None:
+    """Replace the player's notes on an open game: those about ``symbols``, or by default all of them.
 
     Notes on a closed game, or from a person who is not registered, are ignored. See `check_notes` for refusals.
     """
     game = require_seat(ctx, game_id).game
     valid_notes = check_notes(notes, game.keyboard)
     if game.open and (player := ctx.find_player()) is not None:
+        if symbols is not None:
+            # Finding the player has locked their row, so the edits of two open apps are merged one after the other.
+            stored = stored_notes.load(ctx.tx, game_id, player.id, game.places)
+            valid_notes = merge_notes(stored, valid_notes, symbols)
         stored_notes.save(ctx.tx, game_id, player.id, valid_notes)
 
 

@@ -11,6 +11,7 @@ from codemojex.play.views.miniapp.snapshots import (
     Duel,
     Ending,
     GameSnapshot,
+    RaceResult,
     Rival,
     RoomSnapshot,
 )
@@ -29,6 +30,7 @@ __all__ = [
     "Notes",
     "PointsBoard",
     "PointsRow",
+    "RaceResult",
     "Reminder",
     "Rival",
     "RivalStanding",

@@ -6,11 +6,12 @@ from collections.abc import Collection
 
 from sqlalchemy import Connection, select
 
+from codemojex.play.people.players import full_name
 from codemojex.play.rooms.members import members_by_room
-from codemojex.play.views.miniapp.snapshots import RoomMember, RoomSnapshot
+from codemojex.play.views.miniapp.snapshots import RaceResult, RoomMember, RoomSnapshot
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.records import fetch
-from codemojex.store.schema import games, members, rooms
+from codemojex.store.schema import AnyRow, games, members, players, rooms
 from codemojex.store.statements import in_list
 
 
@@ -33,14 +34,36 @@ def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnap
         room_members, index = names[row.id].copy(), indexes[row.player_id]
         room_members[index] = RoomMember(room_members[index].name, you=True)
         snapshots_by_player[row.player_id] = RoomSnapshot(
-            row.id, row.code, index == 0, tuple(room_members), row.game_id
+            row.id, row.code, index == 0, tuple(room_members), row.game_id, _last_race(row)
         )
     return snapshots_by_player
 
 
+def _last_race(row: AnyRow) -> RaceResult | None:
+    if row.race_id is None:
+        return None
+    winner = None if row.first_name is None else full_name(row.first_name, row.last_name)
+    return RaceResult(row.race_id, winner, won=row.winner_id == row.player_id)
+
+
+_RACE = games.alias("race")
+_SELECT_LATEST_GAME_ID = (
+    select(games.c.id)
+    .where(games.c.room_id == rooms.c.id)
+    .order_by(games.c.id.desc())
+    .limit(1)
+    .correlate(rooms)
+)
+_IS_LAST_RACE = (_RACE.c.id == _SELECT_LATEST_GAME_ID.scalar_subquery()) & (
+    _RACE.c.closed_at >= members.c.joined_at
+)
 _SELECT_OPEN_GAME_ID = select(games.c.id).where(games.c.room_id == rooms.c.id, games.c.state == IS_OPEN)
 _SELECT_JOINED_ROOMS = (
     select(members.c.player_id, rooms.c.id, rooms.c.code, _SELECT_OPEN_GAME_ID.label("game_id"))
+    .add_columns(_RACE.c.id.label("race_id"), _RACE.c.winner_id, players.c.first_name, players.c.last_name)
+    .select_from(members)
     .join(rooms, rooms.c.id == members.c.room_id)
+    .outerjoin(_RACE, _IS_LAST_RACE)
+    .outerjoin(players, players.c.id == _RACE.c.winner_id)
     .where(in_list(members.c.player_id, "players"), members.c.left_at.is_(None))
 )

@@ -194,6 +194,15 @@ class RoomMember:
 
 
 @dataclass(frozen=True, slots=True)
+class RaceResult:
+    """The outcome of a room's game for one member. ``winner`` is a name, or None if nobody won."""
+
+    game_id: int
+    winner: str | None
+    won: bool
+
+
+@dataclass(frozen=True, slots=True)
 class RoomSnapshot:
     """A friends' room as one of its members sees it.
 
@@ -201,6 +210,7 @@ class RoomSnapshot:
         owner: whether the viewing player owns the room.
         members: the current members, starting with the owner.
         game_id: the id of the room's open game, if any.
+        last_race: the room's latest game, if it has ended since the viewing player joined.
     """
 
     id: int
@@ -208,3 +218,4 @@ class RoomSnapshot:
     owner: bool
     members: tuple[RoomMember, ...]
     game_id: int | None
+    last_race: RaceResult | None
