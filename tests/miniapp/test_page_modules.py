@@ -15,6 +15,7 @@ from codemojex.game.consistency import VisibleResult, check_draft
 from codemojex.game.hints import should_offer_hint
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import EXACT, MARKS, NOTHING, POINTS, Feedback, Field, Mode, ModeSpec, feedback
+from codemojex.game.notes import Notes, merge_notes
 from codemojex.game.scoring import score
 from codemojex.miniapp.site import STATIC_DIR
 from codemojex.texts import miniapp
@@ -23,6 +24,7 @@ from codemojex.texts.language import language
 from codemojex.texts.markup import to_plain_text
 from codemojex.texts.miniapp import export_strings
 from codemojex.texts.tutorial import describe_check
+from tests.support.room_codes import CODE, PASTED
 
 pytestmark = pytest.mark.slow
 
@@ -136,6 +138,29 @@ async def test_a_hint_replaces_the_notes_that_contradict_it_unless_it_has_no_spo
         "locked": [None, "a", None, "b"],
         "crossed_out": ["y"],
     }
+
+
+async def test_the_page_merges_notes_as_the_server_does(run: Run) -> None:
+    rng, keys = random.Random(1), "abcdef"
+
+    def random_notes() -> Notes:
+        order = rng.sample(keys, len(keys))
+        return Notes(
+            tuple(order[4 : rng.randint(4, 6)]), tuple(rng.choice([each, None]) for each in order[:4])
+        )
+
+    def as_json(notes: Notes) -> dict[str, list[str | None]]:
+        return {"crossed_out": list(notes.crossed_out), "locked": list(notes.locked)}
+
+    cases = [(random_notes(), random_notes(), rng.sample(keys, rng.randint(0, 6))) for _ in range(200)]
+    arguments = [[as_json(stored), as_json(edited), symbols] for stored, edited, symbols in cases]
+    merged = await run("logic/notes.js", "(m, all) => all.map((each) => m.mergeNotes(...each))", arguments)
+    assert merged == [as_json(merge_notes(*each)) for each in cases]
+
+
+async def test_a_pasted_room_code_is_found(run: Run) -> None:
+    found = await run("logic/room-code.js", "(m, all) => all.map(m.findRoomCode)", list(PASTED))
+    assert [each.upper() for each in found] == [CODE] * len(PASTED)
 
 
 def random_board(rng: random.Random, mode: Mode) -> tuple[list[str], list[VisibleResult], dict[str, Any]]:

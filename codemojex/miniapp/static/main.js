@@ -1,7 +1,7 @@
 /** The entry point: connects the state to the DOM and to Telegram, then launches. */
 
 import { loadFriends } from "./actions/friends.js";
-import { launch } from "./actions/launch.js";
+import { launch, rememberScreen } from "./actions/launch.js";
 import { askBeforePromising } from "./actions/messages.js";
 import { canGoBack, goBack } from "./actions/navigation.js";
 import { connect, refreshSession, trackOutage } from "./actions/sync.js";
@@ -29,6 +29,7 @@ function refresh() {
 onUpdate(() => {
   trackOutage();
   render();
+  rememberScreen();
   showBack(canGoBack() || recentBackPresses > 0);
   askBeforePromising();
 });

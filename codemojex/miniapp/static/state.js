@@ -12,6 +12,8 @@
 const initial = {
   session: /** @type {Session | null} */ (null),
   room: /** @type {Room | null} */ (null),
+  /** The code of the room that the player has just lost their place in, until they have read about it. */
+  formerRoom: /** @type {string | null} */ (null),
   game: /** @type {Game | null} */ (null),
   stats: /** @type {Stats | "failed" | null} */ (null),
   /** The level that the stats chart shows, if the player has picked one. */

@@ -106,6 +106,7 @@
  * @property {boolean} owner
  * @property {{ name: string, you: boolean }[]} members
  * @property {number | null} game_id
+ * @property {{ game_id: number, winner: string | null, won: boolean } | null} [last_race]
  */
 
 /**

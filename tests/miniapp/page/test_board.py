@@ -48,7 +48,7 @@ async def test_gestures_and_notes_work_offline_and_are_saved_later(phones, netwo
     await expect(app.results).to_have_count(1)
 
     def has_all_notes(response):
-        return response.url.endswith("/notes") and len(response.request.post_data_json["crossed_out"]) == 2
+        return "/notes" in response.url and len(response.request.post_data_json["crossed_out"]) == 2
 
     async with phone.page.expect_response(has_all_notes):
         await network.start()

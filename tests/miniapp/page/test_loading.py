@@ -183,8 +183,17 @@ async def test_an_open_page_survives_upgrades_with_its_draft(game, gateway, visi
     await app.submit.tap()
     await expect(app.results).to_contain_text([FAR])
     await app.composes(NEAR[:2])
-    await visitor.page.reload()
+    async with visitor.page.expect_response("**/notes") as saved:
+        await app.key("🍎").click(button="right")
+    assert (await saved.value).status == 204
+    gateway.fail("/notes$", status(502))  # the new page must send the note that the old one could not
+    async with visitor.page.expect_response("**/notes"):
+        await app.key("🍍").click(button="right")
+    async with visitor.page.expect_response(lambda response: "/notes?" in response.url) as saved:
+        await visitor.page.reload()
+    assert (await saved.value).status == 204
     await app.has_draft(f"{NEAR[:2]}..")
+    await expect(app.frame.locator(".key.crossed-out")).to_have_text(["🍎", "🍍"])
     assert any(each.startswith("/assets/") for each in gateway.requests)
 
     # The next upgrade removes this page's assets, including the texts of the languages that it has not loaded.

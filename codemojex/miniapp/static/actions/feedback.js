@@ -24,6 +24,8 @@ const FATAL = {
 };
 
 let toastTimer = 0;
+/** @type {Promise<unknown>} The action that was enqueued last. */
+let lastAction = Promise.resolve();
 
 /** @param {string} text */
 export function toast(text) {
@@ -87,19 +89,26 @@ export function report(error) {
 }
 
 /**
- * Run an action while the page is marked busy, and report its failure. Does nothing if the page is already busy.
+ * Run an action after the earlier ones, and report its failure. The page is marked busy until all have finished.
+ * @param {() => Promise<unknown>} run
+ */
+export async function enqueue(run) {
+  const action = lastAction.then(run, run).catch(report);
+  lastAction = action;
+  update({ busy: true });
+  try {
+    await action;
+  } finally {
+    if (lastAction === action) update({ busy: false });
+  }
+}
+
+/**
+ * Do the same unless the page is busy. Use this if an earlier action could make this one wrong, as by opening a game.
  * @param {() => Promise<unknown>} run
  */
 export async function command(run) {
-  if (state.busy) return;
-  update({ busy: true });
-  try {
-    await run();
-  } catch (error) {
-    report(error);
-  } finally {
-    update({ busy: false });
-  }
+  if (!state.busy) await enqueue(run);
 }
 
 /**

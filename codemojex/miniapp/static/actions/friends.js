@@ -5,7 +5,7 @@ import { load, save } from "../platform/storage.js";
 import { haptic, share } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { headToHead } from "../wording.js";
-import { call, command, toast } from "./feedback.js";
+import { call, command, enqueue, toast } from "./feedback.js";
 import { askForMessages } from "./messages.js";
 
 /** @import { Contact, Friends, Session } from "../types.js" */
@@ -43,7 +43,7 @@ export async function loadInviter({ launch, daily: { day } }) {
 
 /** @param {{ token: string } | { key: string } | { game_id: number }} player */
 export function compareWith(player) {
-  return command(async () => {
+  return enqueue(async () => {
     /** @type {{ status: string, name: string | null, friends: Friends }} */
     const { status, name, friends } = await call("POST", "api/friends", player);
     const values = { name: isolate(name ?? ""), limit: friends.limit };
@@ -73,7 +73,7 @@ export function compareWith(player) {
  * @param {Contact} contact
  */
 export function removeFriend({ key }) {
-  return command(async () => {
+  return enqueue(async () => {
     setFriends((await call("DELETE", `api/friends/${key}`)).friends);
     if (state.sheet === "remove-friend") update({ sheet: "friends" });
   });

@@ -56,7 +56,7 @@ export function submit() {
   haptic("light");
   setOutbox([...state.outbox, guess]);
   setDraft(emptyDraft(state.notes.locked));
-  update({ noting: false, toast: null });
+  update({ noting: false, toast: null, formerRoom: null });
   deliver(guess);
 }
 

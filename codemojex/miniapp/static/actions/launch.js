@@ -3,7 +3,7 @@
 import { isolate, setStrings, t } from "../i18n.js";
 import { ApiError, commonHeaders, request } from "../net/api.js";
 import { isLongLimit, retry, retryNow } from "../net/retry.js";
-import { load, selectPlayer } from "../platform/storage.js";
+import { load, save, selectPlayer } from "../platform/storage.js";
 import { initData, launchId } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { adoptSession, wasForgotten } from "./account.js";
@@ -13,7 +13,7 @@ import { enter } from "./games.js";
 import { resumeSendingGuesses } from "./guesses.js";
 import { resumeSavingNotes } from "./notebook.js";
 import { enterRoom, showRoom } from "./room.js";
-import { connect, open } from "./sync.js";
+import { connect, open, setRoom } from "./sync.js";
 
 /** @import { Session, Strings } from "../types.js" */
 
@@ -23,6 +23,7 @@ const clientLanguage = document.documentElement.lang;
 let requested = "";
 let loading = Promise.resolve();
 let launching = false;
+let rememberedScreen = "";
 
 export async function launch() {
   await loadStrings(clientLanguage);
@@ -36,9 +37,10 @@ export async function launch() {
     await applyLanguage(session.language);
     selectPlayer(session.player.id);
     adoptSession(session);
-    update({ toast: null, session, room: session.room, tips: session.learning && load("tips", true) });
+    update({ toast: null, session, tips: session.learning && load("tips", true) });
     update({ seenDuels: load("seenDuels", []), dismissedHintOffer: load("dismissedHintOffer", 0) });
     if (wasForgotten(session)) return update({ problem: { kind: "forgotten" } });
+    setRoom(session.room);
     resumeSavingNotes();
     resumeSendingGuesses();
     await retry(() => openFirstScreen(session), showOutage);
@@ -118,15 +120,28 @@ function removeStartPayload() {
   history.replaceState(history.state, "", url);
 }
 
-/** Reopen the game that was shown before a reload, even if it has ended, and return whether a game was opened. */
+/** Record what the page shows, so that a reload returns to it. Call this after each update. */
+export function rememberScreen() {
+  const { game, screen } = state;
+  const shown = `${screen} ${game?.id}`;
+  if (shown === rememberedScreen || screen === "loading" || screen === "group") return;
+  rememberedScreen = shown;
+  save("viewing", { launchId, gameId: game?.id ?? 0, isLobby: screen === "room" });
+}
+
+/** Reopen the lobby or the game that was shown before a reload, even if it has ended. Return whether there was one. */
 async function reopenAfterReload() {
   const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (
     performance.getEntriesByType("navigation")
   );
-  const viewing = load("viewing", { launchId: "", gameId: 0 });
-  const reloaded = navigation?.type === "reload" && viewing.launchId === launchId ? viewing.gameId : 0;
+  const viewing = load("viewing", { launchId: "", gameId: 0, isLobby: false });
+  const isReload = navigation?.type === "reload" && viewing.launchId === launchId;
+  if (isReload && viewing.isLobby) {
+    showRoom();
+    return true;
+  }
   const unanswered = state.session?.game || state.session?.launch ? 0 : state.outbox[0]?.gameId;
-  const id = reloaded || unanswered;
+  const id = (isReload && viewing.gameId) || unanswered;
   return id ? openIfAvailable(id) : false;
 }
 

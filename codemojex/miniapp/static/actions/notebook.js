@@ -1,7 +1,11 @@
-/** Save the draft in local storage, and save the notes to the server in the background. */
+/**
+ * Save each game's draft in local storage, and keep the notes in sync with the server.
+ *
+ * The app can be open on several devices, so the page sends and adopts notes emoji by emoji.
+ */
 
 import { draftFrom } from "../logic/draft.js";
-import { fitNotes, withHints } from "../logic/notes.js";
+import { changedSymbols, fitNotes, mergeNotes, withHints } from "../logic/notes.js";
 import { ApiError, request } from "../net/api.js";
 import { retry } from "../net/retry.js";
 import { load, save } from "../platform/storage.js";
@@ -9,13 +13,16 @@ import { state, update } from "../state.js";
 
 /** @import { Draft, Slots } from "../logic/draft.js" */
 /** @import { Game, Notes } from "../types.js" */
+/** @typedef {{ gameId: number | undefined, slots: Slots }} StoredDraft */
+/** @typedef {[gameId: number, notes: Notes, symbols: string[]]} Edit New notes, and the emojis whose note changed. */
 
 const SAVE_DELAY_MS = 500;
+const MAX_DRAFTS = 10;
 
-/** @type {Map<number, Notes>} Notes that the server has not confirmed, by game. */
+/** @type {Map<number, Edit>} The edits that the server has not confirmed, by game. */
 const unsaved = new Map();
-/** @type {Map<number, Notes>} Notes edited on this device, which may be newer than those in a snapshot. */
-const edited = new Map();
+/** The open game's notes on the server, as far as the page knows. */
+let saved = state.notes;
 let saving = false;
 
 /**
@@ -23,9 +30,9 @@ let saving = false;
  * @param {Game} game
  */
 export function openNotebook(game) {
-  const stored = load("draft", { gameId: 0, slots: /** @type {Slots} */ ([]) });
-  const notes = withHints(fitNotes(edited.get(game.id) ?? game.notes, game), game, 0);
-  const slots = stored.gameId === game.id ? stored.slots : [];
+  saved = game.notes;
+  const notes = withHints(fitNotes(withUnsaved(saved, game), game), game, 0);
+  const slots = loadDrafts().find(({ gameId }) => gameId === game.id)?.slots ?? [];
   const known = slots.map((symbol) => (symbol && game.keys.includes(symbol) ? symbol : null));
   update({ notes, draft: draftFrom(known, notes.locked), noting: false });
 }
@@ -36,33 +43,67 @@ export function openNotebook(game) {
  * @param {number} firstIndex The index of the first new hint.
  */
 export function lockHints(game, firstIndex) {
-  const notes = withHints(state.notes, game, firstIndex);
+  showNotes(withHints(state.notes, game, firstIndex));
+}
+
+/**
+ * Adopt the notes that were changed on another device.
+ * @param {Game} game A snapshot from the event stream. Unlike responses, those arrive in order.
+ */
+export function receiveNotes(game) {
+  if (game.id !== state.game?.id) return;
+  const symbols = changedSymbols(saved, game.notes);
+  saved = game.notes;
+  const notes = withUnsaved(mergeNotes(state.notes, saved, symbols), game);
+  if (changedSymbols(state.notes, notes).length > 0) showNotes(notes);
+}
+
+/** @param {Notes} notes */
+function showNotes(notes) {
   update({ notes });
-  edited.set(game.id, notes);
   setDraft(draftFrom(state.draft.slots, notes.locked));
+}
+
+/**
+ * @param {Notes} notes
+ * @param {Game} game
+ */
+function withUnsaved(notes, { id }) {
+  const edit = unsaved.get(id);
+  return edit ? mergeNotes(notes, edit[1], edit[2]) : notes;
 }
 
 /** @param {Draft} draft */
 export function setDraft(draft) {
   update({ draft });
-  save("draft", { gameId: state.game?.id, slots: draft.slots });
+  const gameId = state.game?.id;
+  const earlier = loadDrafts().filter((each) => each.gameId !== gameId);
+  save("draft", { gameId, slots: draft.slots, earlier: earlier.slice(0, MAX_DRAFTS - 1) });
+}
+
+/** Return the stored drafts, newest first. */
+function loadDrafts() {
+  /** @type {StoredDraft & { earlier?: StoredDraft[] }} Version 0.11.0 reads and writes only the newest. */
+  const { earlier = [], ...newest } = load("draft", { gameId: 0, slots: [] });
+  return [newest, ...earlier];
 }
 
 /** @param {Notes} notes */
 export function setNotes(notes) {
   if (!state.game) return;
+  const { id } = state.game;
+  const symbols = new Set([...(unsaved.get(id)?.[2] ?? []), ...changedSymbols(state.notes, notes)]);
   update({ notes });
-  edited.set(state.game.id, notes);
-  unsaved.set(state.game.id, notes);
-  save("notes", [...unsaved]);
+  unsaved.set(id, [id, notes, [...symbols]]);
+  save("notes", [...unsaved.values()]);
   setTimeout(saveNotes, SAVE_DELAY_MS);
 }
 
 /** Save the notes that were still unsaved when the page was last closed. */
 export function resumeSavingNotes() {
-  for (const [gameId, notes] of load("notes", /** @type {[number, Notes][]} */ ([]))) {
-    edited.set(gameId, notes);
-    unsaved.set(gameId, notes);
+  for (const [gameId, notes, symbols] of load("notes", /** @type {Edit[]} */ ([]))) {
+    // Version 0.11.0 stored no list of emojis.
+    unsaved.set(gameId, [gameId, notes, symbols ?? changedSymbols({ crossed_out: [], locked: [] }, notes)]);
   }
   saveNotes();
 }
@@ -72,13 +113,16 @@ async function saveNotes() {
   if (saving) return;
   saving = true;
   while (unsaved.size > 0) {
-    for (const [gameId, notes] of [...unsaved]) {
-      await retry(() => request("PUT", `api/games/${gameId}/notes`, notes)).catch((error) => {
+    for (const edit of [...unsaved.values()]) {
+      const [gameId, notes, symbols] = edit;
+      const path = `api/games/${gameId}/notes?only=${encodeURIComponent(symbols.join())}`;
+      await retry(() => request("PUT", path, notes)).catch((error) => {
         // A refusal means that the player has lost access to the game, so its notes no longer matter.
         if (!(error instanceof ApiError)) throw error;
       });
-      if (unsaved.get(gameId) === notes) unsaved.delete(gameId);
-      save("notes", [...unsaved]);
+      if (gameId === state.game?.id) saved = mergeNotes(saved, notes, symbols);
+      if (unsaved.get(gameId) === edit) unsaved.delete(gameId);
+      save("notes", [...unsaved.values()]);
     }
   }
   saving = false;

@@ -1,12 +1,13 @@
 /** Actions that create, join and leave a friends' room, and start its games. */
 
 import { t } from "../i18n.js";
+import { findRoomCode } from "../logic/room-code.js";
 import { share } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { call, command, toast } from "./feedback.js";
 import { enter } from "./games.js";
 import { askForMessages } from "./messages.js";
-import { connect } from "./sync.js";
+import { connect, setRoom } from "./sync.js";
 
 /** @import { Room } from "../types.js" */
 
@@ -22,7 +23,7 @@ export function showRoom() {
   });
 }
 
-export const createRoom = () => command(async () => update({ room: (await call("PUT", "api/room")).room }));
+export const createRoom = () => command(async () => setRoom((await call("PUT", "api/room")).room));
 
 /**
  * Join a room, and its game if one is in progress.
@@ -31,14 +32,14 @@ export const createRoom = () => command(async () => update({ room: (await call("
 export async function enterRoom(code) {
   /** @type {{ room: Room }} */
   const { room } = await call("POST", `api/rooms/${encodeURIComponent(code)}/members`);
-  update({ room });
+  setRoom(room);
   if (room.game_id === null) showRoom();
   else await enter("GET", `api/games/${room.game_id}`);
 }
 
-/** @param {string} typed A room code, or an invitation link. */
+/** @param {string} typed Text that holds a room code or an invitation link. */
 export function joinRoom(typed) {
-  const code = /[a-z\d]+$/i.exec(typed.trim())?.[0];
+  const code = findRoomCode(typed);
   if (!code) return toast(t("room-code-needed"));
   forgetRace();
   command(() => enterRoom(code));
@@ -57,7 +58,8 @@ export function leaveRoom() {
   return command(async () => {
     forgetRace();
     await call("DELETE", "api/room");
-    update({ room: null, sheet: null });
+    setRoom(null);
+    update({ sheet: null });
     await enter("POST", "api/games", {});
   });
 }

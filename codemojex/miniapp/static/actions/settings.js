@@ -2,7 +2,7 @@
 
 import { t } from "../i18n.js";
 import { state, update } from "../state.js";
-import { call, command } from "./feedback.js";
+import { call, enqueue } from "./feedback.js";
 import { applyLanguage } from "./launch.js";
 import { allowMessages } from "./messages.js";
 
@@ -10,7 +10,10 @@ import { allowMessages } from "./messages.js";
 
 export async function loadSettings() {
   if (state.settings === "failed") update({ settings: null });
-  update({ settings: await call("GET", "api/settings").catch(() => state.settings ?? "failed") });
+  const shown = state.settings;
+  const settings = await call("GET", "api/settings").catch(() => shown ?? "failed");
+  // The response to a change that the player has made meanwhile is newer.
+  if (!shown || state.settings === shown) update({ settings });
 }
 
 /**
@@ -18,7 +21,7 @@ export async function loadSettings() {
  * @param {string} value
  */
 export function changeSetting(name, value) {
-  return command(async () => {
+  return enqueue(async () => {
     update({ settings: await call("PUT", "api/settings", { values: { [name]: value } }) });
     /** @type {Session} */
     const session = await call("GET", "api/session");
@@ -36,9 +39,9 @@ export function changeSetting(name, value) {
  * @param {string} [time] HH:MM in the device's time zone, or "usual".
  */
 export async function setReminder(enabled, time) {
-  // Request the permission outside `command`, or the page would stay busy if the Telegram client never answered.
+  // Request the permission outside `enqueue`, or the page would stay busy if the Telegram client never answered.
   if (enabled && !(await allowMessages(t("reminder-needs-access")))) return;
-  await command(async () => {
+  await enqueue(async () => {
     const zone = enabled && { time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone };
     /** @type {Reminder} */
     const reminder = await call("PUT", "api/reminder", { enabled, time, ...zone });

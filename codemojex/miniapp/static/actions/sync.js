@@ -5,8 +5,8 @@ import { furthest, scored } from "../logic/snapshots.js";
 import { request } from "../net/api.js";
 import { isServerSlow } from "../net/load.js";
 import { openStream } from "../net/stream.js";
-import { save } from "../platform/storage.js";
-import { haptic, launchId } from "../platform/telegram.js";
+import { load, save } from "../platform/storage.js";
+import { haptic } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { announce, reducedMotion } from "../ui/effects.js";
 import { describeGuess, isVictory } from "../wording.js";
@@ -15,7 +15,7 @@ import { loadReview, loadStats } from "./ending.js";
 import { call, explain, isMaintenance, reportIfFatal } from "./feedback.js";
 import { loadFriends } from "./friends.js";
 import { isSending } from "./guesses.js";
-import { lockHints, openNotebook } from "./notebook.js";
+import { lockHints, openNotebook, receiveNotes } from "./notebook.js";
 
 /** @import { Game, Room, Session } from "../types.js" */
 
@@ -38,7 +38,6 @@ export function open(game) {
     receive(game);
   } else {
     update({ game, stats: null, review: null, reminder: null, celebrating: false, onlyMine: false });
-    save("viewing", { launchId, gameId: game.id });
     openNotebook(game);
     connect();
     if (game.ending) loadEnding(game);
@@ -56,7 +55,10 @@ export function connect() {
       // session again to find out.
       if (state.connection !== "online") refreshSession(false);
       update({ connection: "online" });
-      if (name === "game") receive(/** @type {Game} */ (data));
+      if (name === "game") {
+        receive(/** @type {Game} */ (data));
+        receiveNotes(/** @type {Game} */ (data));
+      }
       if (name === "room") receiveRoom(/** @type {Room | null} */ (data));
     },
     onError(error) {
@@ -142,10 +144,25 @@ function loadEnding(game) {
   if (game.ending?.can_review && state.session?.learning && !isServerSlow()) loadReview();
 }
 
+/**
+ * Record the player's room, and tell them if they are no longer in one. Starting a challenge takes a player out of
+ * their room, and so can its owner, even while the app is closed.
+ * @param {Room | null} room
+ */
+export function setRoom(room) {
+  const lastCode = load("room", "");
+  if (room || lastCode) save("room", room?.code ?? "");
+  update({ room });
+  if (room) return update({ formerRoom: null });
+  if (!lastCode || state.sheet === "leave") return;
+  update({ formerRoom: lastCode });
+  announce(t("room-left", { code: lastCode }));
+}
+
 /** @param {Room | null} room */
 function receiveRoom(room) {
   const before = state.room;
-  update({ room });
+  setRoom(room);
   if (!room || room.code !== before?.code) return;
   const earlierNames = before.members.map(({ name }) => name); // two members can have the same name
   for (const { name } of room.members) {

@@ -62,3 +62,37 @@ export function withHints(notes, { hints, hint_positions: positions }, firstInde
   }
   return { locked, crossed_out: crossedOut };
 }
+
+/**
+ * Return the emojis whose note differs between two versions.
+ * @param {Notes} before
+ * @param {Notes} after
+ */
+export function changedSymbols(before, after) {
+  /** @type {(notes: Notes, symbol: string) => string} */
+  const noteOn = (notes, symbol) => `${notes.crossed_out.includes(symbol)} ${notes.locked.indexOf(symbol)}`;
+  const symbols = [before, after].flatMap((notes) => [...notes.crossed_out, ...notes.locked]);
+  return [...new Set(symbols)]
+    .filter((each) => each !== null)
+    .filter((each) => noteOn(before, each) !== noteOn(after, each));
+}
+
+/**
+ * Return the notes of `edited` about `symbols`, and those of `notes` about the other emojis, as the server merges them.
+ * @param {Notes} notes
+ * @param {Notes} edited
+ * @param {(string | null)[]} symbols
+ * @returns {Notes}
+ */
+export function mergeNotes(notes, edited, symbols) {
+  return {
+    crossed_out: [
+      ...notes.crossed_out.filter((each) => !symbols.includes(each)),
+      ...edited.crossed_out.filter((each) => symbols.includes(each)),
+    ],
+    locked: notes.locked.map((old, index) => {
+      const symbol = edited.locked[index] ?? null;
+      return symbols.includes(symbol) ? symbol : symbols.includes(old) ? null : old;
+    }),
+  };
+}

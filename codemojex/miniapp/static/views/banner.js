@@ -15,6 +15,14 @@ import { compareOffer } from "./friends.js";
 export function banner() {
   const { game, inviter, room, screen, session } = state;
   if (state.outage) return outage();
+  if (state.formerRoom) {
+    return h(
+      "div.banner",
+      {},
+      h("p", {}, t("room-left", { code: state.formerRoom })),
+      iconButton("close", t("close"), () => update({ formerRoom: null })),
+    );
+  }
   if (!game || screen === "room") return null;
   const race = room?.game_id;
   if (race && race !== game.id && game.kind !== "group")

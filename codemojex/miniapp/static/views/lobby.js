@@ -6,7 +6,7 @@ import { createRoom, invite, joinRoom, startRace } from "../actions/room.js";
 import { isolate, levelName, t } from "../i18n.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
-import { avatar, button, card, emoji, screenTitle, segmented } from "./controls.js";
+import { avatar, button, card, emoji, menuItem, screenTitle, segmented } from "./controls.js";
 
 /** @import { Room } from "../types.js" */
 
@@ -54,7 +54,6 @@ function joinForm() {
         name: "code",
         "aria-label": t("room-code"),
         placeholder: t("room-code"),
-        maxlength: 100,
         autocomplete: "off",
         autocapitalize: "characters",
         spellcheck: false,
@@ -75,6 +74,7 @@ function inRoom(room) {
       "div.scroll",
       {},
       h("div.hero", {}, h("p.muted", {}, t("room-code")), h("div.room-code", {}, screenTitle(room.code))),
+      room.last_race && lastRace(room.last_race),
       card(
         t("players"),
         h("ul.members", {}, room.members.map(member)),
@@ -97,6 +97,17 @@ function inRoom(room) {
         : button("primary", t("race-join"), () => resume(race)),
     ),
   ];
+}
+
+/** @param {NonNullable<Room["last_race"]>} result */
+function lastRace({ game_id: id, winner, won }) {
+  const loss = winner === null ? t("finished") : t("ended-winner", { name: isolate(winner) });
+  const detail = won ? t("race-won") : loss;
+  return h(
+    "div.menu",
+    {},
+    menuItem({ symbol: won ? "🏆" : "🏁", title: t("race-last"), detail, onclick: () => resume(id) }),
+  );
 }
 
 /** @param {Room["members"][number]} person */

@@ -249,6 +249,9 @@ app-leave-title = Leave the room?
 app-leave-text = You'll go back to playing solo. You can rejoin with the room code.
 app-leave-cancel = Stay
 app-start = Start game
+app-room-left = You're no longer in room { $code }. You're back to playing solo.
+app-race-last = Last race
+app-race-won = You won!
 app-race-started = The race is on in your room!
 app-race-join = Join the race
 

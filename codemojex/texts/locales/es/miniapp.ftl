@@ -247,6 +247,9 @@ app-leave-title = ¿Salir de la sala?
 app-leave-text = Volverás a jugar a solas. Puedes regresar con el código de sala.
 app-leave-cancel = Quedarme
 app-start = Empezar
+app-room-left = Ya no estás en la sala { $code }. Vuelves a jugar a solas.
+app-race-last = Última carrera
+app-race-won = ¡Ganaste!
 app-race-started = ¡Empezó la carrera en tu sala!
 app-race-join = Ir a la carrera
 

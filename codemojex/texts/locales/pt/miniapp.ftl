@@ -248,6 +248,9 @@ app-leave-title = Sair da sala?
 app-leave-text = Você volta a jogar solo. Para entrar de novo, use o código da sala.
 app-leave-cancel = Ficar
 app-start = Começar
+app-room-left = Você não está mais na sala { $code } e voltou a jogar solo.
+app-race-last = Última corrida
+app-race-won = Você venceu!
 app-race-started = Começou a corrida na sua sala!
 app-race-join = Entrar na corrida
 

@@ -253,6 +253,9 @@ app-leave-title = Выйти из комнаты?
 app-leave-text = Ты снова будешь играть в одиночку. Вернуться можно по коду комнаты.
 app-leave-cancel = Остаться
 app-start = Начать игру
+app-room-left = Ты больше не в комнате { $code } и играешь в одиночку.
+app-race-last = Прошлая гонка
+app-race-won = Победа за тобой!
 app-race-started = В твоей комнате идёт гонка!
 app-race-join = К гонке
 
