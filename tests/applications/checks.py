@@ -119,3 +119,40 @@ def test_editing_ends_as_with_the_immediate_backend(
     assert "no issues" in site.manage("check")
     assert re.findall(r".*(?:WARNING|ERROR|Traceback).*", site.log_of("emq_worker"), re.IGNORECASE) == []
     print(f"{counts.completed} tasks")
+
+
+@pytest.mark.parametrize("empty_database_url", ["sqlite"], indirect=True)
+def test_two_new_sites_share_a_server_and_a_database_number(
+    tmp_path: Path, empty_database_url: str, emq_server: str, expected_content: dict[str, object]
+) -> None:
+    edited, other = (
+        Site(tmp_path / name, empty_database_url, emq_server, True) for name in ("edited", "other")
+    )
+    runs, cron = [site.add_schedule() for site in (edited, other)], emq.Keyspace("default").cron
+    # Wagtail's task would delete this file if it ran in the wrong site, where the edits delete an image of that name.
+    namesake = other.folder / "media/original_images/photo1.png"
+    namesake.parent.mkdir(parents=True)
+    namesake.touch()
+
+    with (
+        emq.sync.Producer(f"{emq_server}{'&' if '?' in emq_server else '?'}db=9") as producer,
+        other.running("emq_worker"),
+    ):
+        queue = producer.queue("default")
+        eventually(queue.repeats.browse, "the other site's worker has started")
+        content = edit_with_worker(edited, queue)
+        with edited.running("emq_worker"):
+            names = [each.name for each in queue.repeats.browse()]
+            for count in range(1, 6):
+                for name in names:
+                    queue.call(lambda queue, name=name: queue.conn.command("ZADD", cron, "XX", 1, name))
+                eventually(lambda count=count: all(len(file.read_text()) >= count for file in runs))
+            eventually(lambda: not (queue.counts().scheduled or queue.counts().active))
+        counts = queue.counts()
+
+    assert content == expected_content
+    assert namesake.exists()
+    assert [file.read_text() for file in runs] == ["....."] * 2
+    assert (len(names), counts.waiting, counts.dead, counts.failed) == (2, 0, 0, 0)
+    assert set(re.findall(r"path=(\S+) state=RUNNING", other.log_of("emq_worker"))) == {"home.tasks.tidy"}
+    assert "EMQ_ANY_PROJECT=1" in other.log_of("emq_worker")

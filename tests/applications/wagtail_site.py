@@ -31,6 +31,22 @@ class Article(Page):
     search_fields = [*Page.search_fields, index.SearchField("body")]
 """
 
+SCHEDULED_TASK = """
+import django
+from emq.django import options
+
+if django.VERSION >= (6,):
+    from django.tasks import task
+else:
+    from django_tasks import task
+
+@task
+@options(cron="0 0 29 2 *")
+def tidy():
+    with open("runs", "a") as runs:
+        runs.write(".")
+"""
+
 WITHOUT_OUTBOX = """
 INSTALLED_APPS.remove("emq.django.outbox")
 del TASKS["default"]["OPTIONS"]["OUTBOX"]
@@ -75,6 +91,12 @@ class Site:
         self.manage("makemigrations", "home")
         self.manage("migrate")
         self.manage("createsuperuser", "--noinput", "--username=editor", "--email=editor@example.org")
+
+    def add_schedule(self) -> Path:
+        """Declare a task that is due once in four years, and return the file to which each run adds a dot."""
+        self._append("home/tasks.py", SCHEDULED_TASK)
+        self._append("runs", "")
+        return self.folder / "runs"
 
     def manage(self, *words: str) -> str:
         """Run a management command to its end, and return its output."""

@@ -76,6 +76,7 @@ async def test_shutdown(make: Maker, caplog: pytest.LogCaptureFixture) -> None:
         await until(
             lambda: any(call.override is None and call.blocked_s for call in worker._dispatcher.running)
         )
+        worker.stop(grace_ms=1)
 
     await assert_logged(make.jobs, {id: "task charge"}, caplog)
 

@@ -109,13 +109,15 @@ async def strict(case: Case):
 
 @effect
 async def finish(case: Case):
-    ids = await case.send(case.task(finish=True), "hold") + await case.send(case.task(), "hold another")
+    ids = await case.send(case.task(finish=True, attempts=2), "hold")
+    ids += await case.send(case.task(attempts=2), "hold another")
     async with case.working(grace_ms=1) as worker:
         await case.until_started("hold", "hold another")
         worker.stop()
         await asyncio.sleep(0.1)  # far beyond the grace period
         case.release("hold")
-        await case.until_states(ids, "completed", "dead")
+        await worker.stopped()
+        assert [state == "completed" for state in await case.jobs.admin.states(ids)] == [True, False]
 
 
 @effect
