@@ -49,10 +49,9 @@ def pytest_configure() -> None:
             os.environ.setdefault("PYTEST_DEBUG_TEMPROOT", str(_RAM_DISK))
 
 
-def pytest_collectstart(collector: pytest.Collector) -> None:
+def pytest_itemcollected(item: pytest.Item) -> None:
     """Let apps use their own URLs, because our tests start the servers that they name."""
-    if isinstance(collector, pytest.Session):
-        collector.add_marker("emq_real_server")
+    item.add_marker("emq_real_server")
 
 
 @pytest.fixture

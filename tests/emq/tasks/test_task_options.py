@@ -116,8 +116,7 @@ async def finish(case: Case):
         worker.stop()
         await asyncio.sleep(0.1)  # far beyond the grace period
         case.release("hold")
-        await worker.stopped()
-        assert [state == "completed" for state in await case.jobs.admin.states(ids)] == [True, False]
+        await case.until_states(ids, "completed", "pending")
 
 
 @effect
