@@ -51,7 +51,8 @@ def pytest_configure() -> None:
 
 def pytest_itemcollected(item: pytest.Item) -> None:
     """Let apps use their own URLs, because our tests start the servers that they name."""
-    item.add_marker("emq_real_server")
+    if not item.get_closest_marker("emq_real_server"):
+        item.session.add_marker("emq_real_server")
 
 
 @pytest.fixture

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import json
 import re
 import time
 from datetime import UTC, datetime
@@ -51,7 +53,15 @@ def split_call(payload: bytes) -> tuple[str, bytes]:
     if name is None or not separator:
         return "", payload
     django_call = _DJANGO_CALL.match(arguments)
-    return name, b"{%b}" % django_call[1] if django_call else arguments.removesuffix(b"}")
+    return name, b"{%b}" % django_call[1] if django_call else _first_value(arguments)
+
+
+def _first_value(members: bytes) -> bytes:
+    """Return the JSON value at the start, without the members that follow it. An excerpt may end before it does."""
+    with contextlib.suppress(ValueError, RecursionError):
+        # In Latin-1, each byte is one character, so the position also applies to the bytes.
+        return members[: json.JSONDecoder().raw_decode(members.decode("latin-1"))[1]]
+    return members
 
 
 _DJANGO_CALL = re.compile(rb'\{"call":\{"backend":"[^"]*",("args":.*),"run_after":')

@@ -36,9 +36,8 @@ class PrivateTable:
         return self._table.take(due_ms := self._due_ms(), limit, since_ms=due_ms)
 
     def update(self, ids: Sequence[int], *, if_kept: bool = False, **values: object) -> int:
-        """A row that has been sent or postponed stays private, and is not taken again."""
-        due_ms = self._due_ms() + (values["due_ms"] != 0)
-        return self._table.update(ids, if_kept=if_kept, **values | {"due_ms": due_ms})
+        """A test's relay updates only the rows that it postpones. They stay private, and are not taken again."""
+        return self._table.update(ids, if_kept=if_kept, **values | {"due_ms": self._due_ms() + 1})
 
     # These two find the rows to check for lost jobs. To a test's relay, every real job would look lost.
 

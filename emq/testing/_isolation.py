@@ -37,9 +37,7 @@ class Isolator:
 
     def __init__(self) -> None:
         first_ms = _FIRST_DUE_MS + (secrets.randbits(_SESSION_BITS) << _TEST_BITS)
-        self._due_times = itertools.count(
-            first_ms + 2, 2
-        )  # each is followed by one for the rows that were sent
+        self._due_times = itertools.count(first_ms + 2, 2)  # the odd times are for postponed rows
         self._isolation = Isolation(private_server_url, False, first_ms, next(self._due_times))
         self._outer = isolation.current
         _switch_to(self._isolation)
@@ -52,8 +50,31 @@ class Isolator:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self, item: pytest.Item) -> None:
+        self._isolation = replace(self._isolation, test_due_ms=next(self._due_times))
         is_real = item.get_closest_marker(MARKER) and "emq_worker" not in getattr(item, "fixturenames", ())
-        _switch_to(None if is_real else replace(self._isolation, test_due_ms=next(self._due_times)))
+        _switch_to(None if is_real else self._isolation)
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_fixture_setup(self, request: pytest.FixtureRequest) -> Iterator[None]:
+        """Isolate a wider fixture, even if a marked test happens to set it up or tear it down."""
+        if request.scope == "function" or request.node.get_closest_marker(MARKER):
+            yield
+            return
+        # Finalizers run in reverse order, so these two enclose the fixture's own teardown.
+        teardown = contextlib.ExitStack()
+        request.addfinalizer(teardown.close)
+        with self._isolated():
+            yield
+        request.addfinalizer(lambda: teardown.enter_context(self._isolated()))
+
+    @contextlib.contextmanager
+    def _isolated(self) -> Iterator[None]:
+        before = isolation.current
+        _switch_to(before or self._isolation)
+        try:
+            yield
+        finally:
+            _switch_to(before)
 
     def pytest_unconfigure(self) -> None:
         _switch_to(None)

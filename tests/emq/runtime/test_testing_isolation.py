@@ -60,7 +60,11 @@ SUITE = """
 import asyncio, os, subprocess, sys
 import pytest, redis
 import emq, emq.testing
-from shop import app, commit, engine, mail, mail_from_child
+from shop import app, commit, engine, mail, mail_from_child, wait
+
+@pytest.mark.emq_real_server
+def test_that_happens_to_set_up_the_wide_fixture():
+    pass
 
 def test_without_the_fixture():
     mail.enqueue("without the fixture")
@@ -79,10 +83,14 @@ def test_with_the_fixture(emq_worker):
 def test_with_a_worker_of_its_own():
     async def work():
         async with emq.connect(app.url) as conn:
-            for name in app.queue_names:
-                await emq.Worker(conn.queue(name), emq.tasks(app)).run(until_empty=True)
+            await emq.Worker(conn.queue("default"), emq.tasks(app)).run(until_empty=True)
     commit("for a worker of its own")
+    unfinished = commit(task=wait)
     asyncio.run(work())
+    with engine.connect() as connection:  # the real relay would take the job of a kept row for lost, and send it
+        table = app.outbox.table
+        assert connection.execute(table.select().where(table.c.job_id == unfinished.id)).all() == []
+    assert unfinished.status() == "pending"
 
 def test_with_a_server_of_its_own():
     with emq.testing.queue_server() as url:
@@ -95,6 +103,10 @@ def test_that_chooses_the_real_server():
 
 def test_after_that():
     mail.enqueue("after the marked test")
+
+@pytest.mark.emq_real_server
+def test_that_happens_to_tear_it_down():
+    pass
 """
 
 

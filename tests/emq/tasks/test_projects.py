@@ -17,6 +17,7 @@ import pytest
 import emq
 from emq import ids
 from emq.keys import Keyspace
+from emq.monitoring.display import format_call
 from emq.monitoring.facts import gather_facts
 from emq.monitoring.rules import judge
 from emq.monitoring.thresholds import LASTING_MS
@@ -357,6 +358,15 @@ def test_script_has_the_stamp_of_its_import_in_any_release_folder(
     _, payload = runpy.run_path(script, run_name="__main__")["send"].job()
 
     assert json.loads(payload)["project"] == stamp
+
+
+@pytest.mark.parametrize(
+    "end", ["}", ',"project":"shop"}', ',"details":{"a":1},"project":"shop","trace":{}}']
+)
+def test_commands_show_a_calls_arguments_without_the_members_after_them(end: str) -> None:
+    assert (
+        format_call(f'{{"task":"send","arguments":{{"to":"Zoë }}"}}{end}'.encode()) == 'send {"to":"Zoë }"}'
+    )
 
 
 # Schedules
