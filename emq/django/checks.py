@@ -10,11 +10,11 @@ from django.apps import apps
 from django.conf import settings
 from django.core import checks
 
+from ..connection import django_caches
 from ..connection.urls import parse_url
 from ..durations import to_ms
 from ..errors import EmqError, MalformedUrl
 from ..support.digits import read_number
-from ..worker.integrations import django_caches
 from .calls import check_queue_name
 from .framework import task_backends
 from .outbox.store import APP_NAME

@@ -11,8 +11,9 @@ import pytest
 from django.core.cache.backends.redis import RedisCache
 
 import emq
+from emq.connection.django_caches import describe_shared_cache
 from emq.worker.integrations import django_caches
-from emq.worker.integrations.django_caches import describe_shared_cache, refuse_shared_cache
+from emq.worker.integrations.django_caches import refuse_shared_cache
 from tests.support.proxy import FaultProxy
 from tests.support.waiting import WITHIN_S
 
