@@ -45,14 +45,13 @@ class Isolator:
     def pytest_configure(self, config: pytest.Config) -> None:
         config.addinivalue_line(
             "markers",
-            f"{MARKER}: let apps use their own URLs and outbox rows, unless the test uses emq_worker",
+            f"{MARKER}: let apps use their own URLs and the real outbox rows",
         )
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self, item: pytest.Item) -> None:
         self._isolation = replace(self._isolation, test_due_ms=next(self._due_times))
-        is_real = item.get_closest_marker(MARKER) and "emq_worker" not in getattr(item, "fixturenames", ())
-        _switch_to(None if is_real else self._isolation)
+        _switch_to(None if item.get_closest_marker(MARKER) else self._isolation)
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_fixture_setup(self, request: pytest.FixtureRequest) -> Iterator[None]:

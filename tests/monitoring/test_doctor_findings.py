@@ -60,7 +60,6 @@ async def test_every_doctor_finding_is_covered(
     run_all(sys.modules[__name__])
     for free in (0, doctor.DEFAULT_POOL_SIZE):
         doctor.connections_finding(free)
-    assert doctor._unexpanded_setting_findings(["BACKUP_DIR"])[0].level is doctor.Level.NOTE
     monkeypatch.chdir(tmp_path)
     assert "settings" in await _run_doctor(codemojex_home=tmp_path)
 

@@ -34,10 +34,12 @@ SHELLS = {("os", "system"), ("os", "popen"), ("subprocess", "getoutput"), ("subp
 # Functions that take raw SQL.
 RAW_SQL_FUNCTIONS = {"text", "literal_column", "exec_driver_sql", "SQL"}
 EXECUTE_METHODS = {"execute", "executemany", "executescript", "execute_fetchall"}
-# These interpolate only an index's name or condition from the schema, or a savepoint name from SQLAlchemy.
+# These interpolate only an index's name or condition from the schema, a savepoint name from SQLAlchemy, or
+# a PRAGMA's value, which SQLite cannot bind.
 ALLOWED_FUNCTIONS = {
     "_define_partial_index",
     "_index",
+    "_truncate",
     "do_savepoint",
     "do_rollback_to_savepoint",
     "do_release_savepoint",
@@ -159,7 +161,7 @@ SECRET_CHECKS = {
     "codemojex/local/access.py": "check",
     "codemojex/local/telegram/bot_api.py": "answer",
     "codemojex/miniapp/init_data.py": "verified_fields",
-    "emq/console/server.py": "_log_in",
+    "emq/console/server.py": "_is_token",
 }
 
 

@@ -121,7 +121,7 @@ def test_toasts_fit_telegrams_limit_of_200_characters(texts: Texts) -> None:
     settings = [
         texts.setting_changed(name, word) for name, each in GROUP_CHAT_SETTINGS.items() for word in each.words
     ]
-    others = [texts.forget_cancelled(), texts.forgotten()]
+    others = [*(texts.forget_cancelled(is_new_account=each) for each in (False, True)), texts.forgotten()]
 
     toasts = [to_plain_text(answer) for answer in [*refused, *settings, *others] if answer is not None]
     toasts += [texts.toast("🍇🍓", PINS), texts.guess_accepted(makers.SECRET)]

@@ -48,7 +48,9 @@ def redraw(
 
 def _vote_edits(tx: Connection, game_id: int, voter_ids: set[int], pseudonym_id: int) -> list[NewNotice]:
     """Return the edits that reduce each message about the player's vote to the count of the remaining votes."""
-    room = tx.execute(select(rooms.c.id, rooms.c.kind).join(games).where(games.c.id == game_id)).one()
+    room = tx.execute(
+        select(rooms.c.id, rooms.c.kind).join_from(rooms, games).where(games.c.id == game_id)
+    ).one()
     member_ids = members.member_chat_ids(tx, room.id) if room.kind == RoomKind.LINK else None
     guesser_ids = tx.scalars(select(guesses.c.player_id).where(guesses.c.game_id == game_id))
     vote = votes.tally(voter_ids, votes.eligible_voters([*guesser_ids, *voter_ids], member_ids))

@@ -54,3 +54,24 @@ def _time_as_text(time: datetime) -> str:
 
 def _count(rows: list[Row], columns: list[str]) -> Counter[tuple[tuple[str, Any], ...]]:
     return Counter(tuple((name, row[name]) for name in columns if name in row) for row in rows)
+
+
+RESTORED_AT = "deployment.written_at"
+"""The column in which a restore records the present time."""
+
+
+def gains_of_restore(before: Tables, after: Tables) -> Tables:
+    """Return the rows that a restore has added, except its records of the bans that were there before."""
+    gains = losses(after, before, ignore={RESTORED_AT})
+    ban_times = {row["banned_at"] for row in before.get("bans", ())}
+    is_record_of_ban = {
+        "bans": lambda row: row["banned_at"] in ban_times,
+        "monitor_state": lambda row: (
+            row["name"].startswith("decision ") and row["value"].startswith("banned ")
+        ),
+    }
+    return {
+        table: rows
+        for table, rows in gains.items()
+        if not (table in is_record_of_ban and all(map(is_record_of_ban[table], rows)))
+    }

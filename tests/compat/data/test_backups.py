@@ -7,7 +7,7 @@ from sqlalchemy import make_url
 
 from tests.compat.data.installation import Installation
 from tests.compat.data.recordings import data_of, for_releases, has_database, last_with_database, read
-from tests.compat.data.rows import losses, read_tables
+from tests.compat.data.rows import RESTORED_AT, gains_of_restore, losses, read_tables
 
 without_database = for_releases(lambda release: not has_database(release))
 
@@ -28,9 +28,8 @@ def check_restore(release, emq_server, tmp_path):
 
         installation.command("db", "check")
         restored = read_tables(url)
-        ignore = {"deployment.written_at"}  # a restore records the present time
-        assert losses(upgraded, restored, ignore={"heartbeats", *ignore}) == {}
-        assert losses(restored, upgraded, ignore=ignore) == {}
+        assert losses(upgraded, restored, ignore={"heartbeats", RESTORED_AT}) == {}
+        assert gains_of_restore(upgraded, restored) == {}
 
     return check
 

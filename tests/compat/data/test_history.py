@@ -18,7 +18,7 @@ from tests.compat.data import changes, leaderboards
 from tests.compat.data.changes import STREAK_COLUMNS
 from tests.compat.data.recorders.restart import ask_the_api, chat_text
 from tests.compat.data.recordings import data_of, for_releases, has_database, read
-from tests.compat.data.rows import Tables, losses, read_tables
+from tests.compat.data.rows import RESTORED_AT, Tables, gains_of_restore, losses, read_tables
 
 
 def proof_in(reply: str) -> list[str]:
@@ -314,7 +314,6 @@ def test_backup_restores_over_an_upgraded_database(upgraded, tmp_path):
 
         upgraded.command("db", "check")
         after = read_tables(upgraded.database_url)
-        ignore = {"deployment.written_at"}  # a restore records the present time
-        assert losses(before, after, ignore=ignore) == losses(after, before, ignore=ignore) == {}, (
+        assert losses(before, after, ignore={RESTORED_AT}) == gains_of_restore(before, after) == {}, (
             recorded.name
         )

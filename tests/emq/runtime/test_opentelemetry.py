@@ -192,8 +192,8 @@ async def test_a_task_carries_the_trace_in_a_payload_that_any_worker_can_read(
 
     parents = Counter(span.parent and span.parent.span_id for span in processed())
     assert parents == {request.get_span_context().span_id: 3, None: 1}
-    assert repeated_payload == charge.payload(3) == charge.job(3)[1]
-    assert json.loads(traced_job[1]) == {**json.loads(repeated_payload), "trace": ANY}
+    assert repeated_payload == charge.payload(3)
+    assert json.loads(traced_job[1]) == {**json.loads(charge.job(3)[1]), "trace": ANY}
 
 
 @pytest.mark.parametrize(

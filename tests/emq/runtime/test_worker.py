@@ -436,7 +436,7 @@ async def test_worker_rejects_invalid_arguments(conn: emq.Connector, queue: str)
         Worker(conn.queue(queue))
     with pytest.raises(emq.EmqError, match="one handler"):
         Worker(conn.queue(queue), handle, batch=handle)
-    with pytest.raises(emq.EmqError, match=r"from conn\.queue\(name\), not <Lanes of "):
+    with pytest.raises(emq.EmqError, match=r"from conn\.queue\(name\), not Lanes$"):
         Worker(conn.queue(queue).lanes, handle)  # type: ignore[arg-type]
     with pytest.raises(MalformedQueue):
         Worker(conn.queue("a b"), handle)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import traceback
 from datetime import timedelta
 
 import pytest
@@ -349,6 +350,7 @@ async def test_naive_datetime_is_rejected_before_it_is_stored(table):
         source = Source(ADA.id, 1, naive)
         Guesses(tx, naive, mint, Limits()).submit(table.game, table.ada, list(NEAR), source)
 
-    with pytest.raises(Exception, match="must have a time zone"):
+    with pytest.raises(Exception, match="datetime") as refusal:
         await table.store.transact(submit)
+    assert "must have a time zone" in "".join(traceback.format_exception(refusal.value))
     assert await rows(table.store, schema.guesses) == []

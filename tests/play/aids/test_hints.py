@@ -322,7 +322,7 @@ async def test_standing_shows_hints_taken_before_the_first_guess(table):
 
 
 async def test_crack_wins_regardless_of_hints(store):
-    # Bo's 560 ranks above Ada's 600 less two hints.
+    # Ada ranks first, although Bo's 560 points are more than her 600 less two hints.
     table = await group(store)
     await _ask(table, ADA)
     await _ask(table, ADA)
@@ -333,5 +333,5 @@ async def test_crack_wins_regardless_of_hints(store):
     assert settled.winner_id == ADA.id
     finishes = {row.player_id: row for row in await rows(store, schema.finishes)}
     assert [(finishes[p.id].points, finishes[p.id].rank, finishes[p.id].won) for p in (ADA, BO)] == [
-        (480, 2, True), (560, 1, False),
+        (480, 1, True), (560, 2, False),
     ]  # fmt: skip

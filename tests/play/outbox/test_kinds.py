@@ -12,7 +12,7 @@ from codemojex.texts import texts_in
 
 # The text fields of payloads that are known not to be a player's name. `text` is a whole, rendered message.
 NOT_NAMES = {
-    "against_hint", "best", "code", "commitment", "day", "days", "easier_level", "level", "misplaced", "mode",
+    "against_hint", "best", "code", "commitment", "day", "days", "easier_level", "group", "level", "misplaced", "mode",
     "next_level", "nonce", "out", "packed", "reason", "room", "secret", "symbol", "symbols", "text", "today", "updates",
 }  # fmt: skip
 

@@ -19,7 +19,8 @@ def samples(texts: Texts, name: str) -> list[Html]:
         *(
             texts.privacy(),
             texts.forget_prompt(),
-            texts.forget_cancelled(),
+            texts.forget_cancelled(is_new_account=False),
+            texts.forget_cancelled(is_new_account=True),
             texts.forgotten(),
             texts.exported(),
         ),
