@@ -9,6 +9,7 @@ import os
 from collections.abc import Awaitable, Callable
 from datetime import datetime, timedelta
 from pathlib import Path
+from typing import TypeVar
 
 import structlog
 
@@ -26,6 +27,8 @@ from codemojex.upkeep.backups.status import safety_copy_folders, set_fallback_fa
 from codemojex.upkeep.child import WorkFailed
 
 log = structlog.get_logger(__name__)
+
+T = TypeVar("T")
 
 STARTUP_DELAY_S = 30.0  # a bot that has just started first answers the updates that were waiting
 
@@ -149,17 +152,24 @@ class BackupScheduler:
 
     async def _back_up(self, catalog: Catalog, lock_descriptor: int) -> None:
         folder, at, started_at_s = self._folder, self._clock(), uptime_s()
+        earlier_attempts = catalog.attempts, catalog.attempted_at
         watched_folders = [folder.path]
         if self._database_file:  # its write-ahead log grows for as long as the backup reads
             watched_folders.append(self._database_file.resolve().parent)
         try:
             async with self._lease.held() if self._lease else contextlib.nullcontext():
-                await asyncio.to_thread(self._begin_attempt, catalog, at)
+                await _finish_in_thread(self._begin_attempt, catalog, at)
                 url, written_at = self._settings.store_url, None
                 with contextlib.suppress(StoreError):  # the child reports what is wrong with the database
                     written_at = await self._read_written_at()
                 await snapshot.write_snapshot(url, folder.partial_file, watched_folders, lock_descriptor)
-                entry = await asyncio.to_thread(folder.add, catalog, at, url, written_at)
+                entry = await _finish_in_thread(folder.add, catalog, at, url, written_at)
+        except asyncio.CancelledError:
+            if self._stop.is_set():  # a clean shutdown is not a failure, so it must not delay the next backup
+                catalog.attempts, catalog.attempted_at = earlier_attempts
+                with contextlib.suppress(OSError):
+                    await _finish_in_thread(folder.save, catalog)
+            raise
         finally:
             await asyncio.to_thread(folder.remove_partial)
         catalog.forget_attempts()
@@ -175,7 +185,7 @@ class BackupScheduler:
         )
 
     def _begin_attempt(self, catalog: Catalog, at: datetime) -> None:
-        # Store the attempt first, so that a bot that keeps restarting does not start a backup each time. Rotating now
+        # Store the attempt first, so that a bot that keeps crashing does not start a backup each time. Rotating now
         # frees space if BACKUPS_KEPT was lowered.
         catalog.attempts, catalog.attempted_at = catalog.attempts + 1, at
         self._folder.rotate(catalog, self._settings.backups_kept)
@@ -196,6 +206,15 @@ class BackupScheduler:
         reason = redact_secrets(reason, collect_secrets(self._settings))[:1_000]
         log.error("daily backup failed; retrying later", event_key="backup.failed", error=reason)
         return Failure(at=self._clock(), reason=reason)
+
+
+async def _finish_in_thread(function: Callable[..., T], *args: object) -> T:
+    """Like `asyncio.to_thread`, but a cancellation waits for the call, so that catalog writes never overlap."""
+    call = asyncio.create_task(asyncio.to_thread(function, *args))
+    try:
+        return await asyncio.shield(call)
+    finally:
+        await asyncio.wait([call])
 
 
 def _explain(folder: Path, error: OSError) -> str:

@@ -11,7 +11,9 @@ from types import SimpleNamespace
 import pytest
 
 import emq
+from codemojex.upkeep.backups import scheduler, snapshot
 from codemojex.upkeep.backups.catalog import catalog_file, read_catalog
+from codemojex.upkeep.backups.folder import BackupFolder
 from codemojex.upkeep.backups.lease import BackupLease
 from codemojex.upkeep.child import RESERVE_BYTES
 
@@ -285,3 +287,54 @@ async def test_backup_of_a_database_that_cannot_be_written_to_is_not_newer_than_
     [entry] = catalog.backups
     assert catalog.newer_than(entry.database, bot.written_at, time()) == []
     assert catalog.newer_than(entry.database, bot.written_at - timedelta(hours=1), time()) == [entry]
+
+
+@pytest.mark.parametrize(
+    ("ending", "failures", "attempts"), [("stop", 0, 0), ("stop", 2, 2), ("crash", 0, 1)]
+)
+async def test_interrupted_backup_delays_the_next_one_only_after_a_crash(
+    start, time, snapshots, monkeypatch, ending, failures, attempts
+):
+    snapshots.error = "The disk is broken."
+    await run_days(start(), time, failures)
+    snapshots.error, bot, is_writing = None, start(), asyncio.Event()
+
+    async def write_forever(*_):
+        is_writing.set()
+        await asyncio.Future()
+
+    with monkeypatch.context() as patch:
+        patch.setattr(scheduler, "STARTUP_DELAY_S", 0)
+        patch.setattr(snapshot, "write_snapshot", write_forever)
+        running = asyncio.create_task(bot.scheduler.run())
+        await is_writing.wait()
+        (bot.scheduler.stop if ending == "stop" else running.cancel)()
+        await asyncio.wait([running])
+
+    assert read_catalog(bot.folder, 7).attempts == attempts
+    await start().check()
+    assert len(bot.files) == (1 if ending == "stop" else 0)
+
+
+@pytest.mark.parametrize("step", ["prepare_partial", "add"])
+async def test_stop_waits_for_a_step_that_writes_the_catalog(start, monkeypatch, step):
+    bot, loop, run_step = start(), asyncio.get_running_loop(), getattr(BackupFolder, step)
+
+    async def stop():
+        bot.scheduler.stop()
+        # Correct code never ends during this wait, so its length cannot fail the test.
+        return (await asyncio.wait([running], timeout=0.2))[0]
+
+    def stop_and_run_step(*args):
+        ended_early.extend(asyncio.run_coroutine_threadsafe(stop(), loop).result())
+        return run_step(*args)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(scheduler, "STARTUP_DELAY_S", 0)
+        patch.setattr(BackupFolder, step, stop_and_run_step)
+        running, ended_early = asyncio.create_task(bot.scheduler.run()), []
+        await running
+
+    assert read_catalog(bot.folder, 7).attempts == 0
+    assert len(bot.files) == (1 if step == "add" else 0)
+    assert ended_early == []
