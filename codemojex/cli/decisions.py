@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+from collections import Counter
 from collections.abc import Set
 from datetime import datetime
 from pathlib import Path
@@ -19,19 +20,21 @@ from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
 from codemojex.store.urls import database_url
 from codemojex.upkeep.decisions import file
-from codemojex.upkeep.decisions.merge import merge
+from codemojex.upkeep.decisions.merge import Merged, merge
 
 
-def merge_now(others: Set[Decision] = frozenset()) -> None:
-    """Merge the configured database with its file, and with ``others``. Only warn if the file cannot be used."""
+def merge_now(others: Set[Decision] = frozenset()) -> Counter[str]:
+    """Merge the database with its file and ``others``, and return the changes. Only warn if the file is unusable."""
     settings = read_admin_settings()
 
-    async def run(store: Store, now: datetime) -> str | None:
+    async def run(store: Store, now: datetime) -> Merged:
         bot_id = await store.read(deployment.known_owner) or settings.bot_id
         return await merge(store, settings, bot_id, now, others=others)
 
-    if problem := with_store(run):
+    changes, problem = with_store(run)
+    if problem:
         _warn(problem)
+    return changes
 
 
 def save_beside(backup: Path, settings: Settings) -> Path | None:
@@ -68,8 +71,9 @@ class RestoredDecisions:
         """Apply the decisions, unless the schema is too old. Return what the command's result must say."""
         bot_id, _ = _read_database(self._settings)
         known, lines = self._collect(bot_id), []
-        if not needs_upgrade:
-            merge_now(known)
+        if not needs_upgrade and (changes := merge_now(known)).total():
+            counts = ", ".join(f"{change}: {count:,}" for change, count in changes.items() if count)
+            lines.append(f"Then repeated the later deletions and bans (players {counts}).")
         if bot_id is not None and not (beside := file.file_in(self._backup.parent, bot_id)).is_file():
             lines.append(
                 f"{beside} is missing, so deletions and bans from after the backup are repeated only if this machine "

@@ -55,7 +55,7 @@ class DecisionKeeper:
 
     async def _merge(self, file_timeout_s: float | None = None) -> None:
         try:
-            problem = await merge(
+            _, problem = await merge(
                 self._store, self._settings, self._bot_id, self._clock(), file_timeout_s=file_timeout_s
             )
         except Exception as error:  # one account that cannot be deleted must not stop the game

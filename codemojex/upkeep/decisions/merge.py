@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import secrets
+from collections import Counter
 from collections.abc import Callable, Set
 from datetime import datetime
 from functools import partial
 from pathlib import Path
+from typing import NamedTuple
 
 from sqlalchemy import Connection, select
 
@@ -24,6 +26,18 @@ from codemojex.upkeep.decisions import file
 from emq import mint
 
 
+class Merged(NamedTuple):
+    """The result of a merge.
+
+    Attributes:
+        changes: how many players it has "deleted", "banned" and "unbanned".
+        problem: a sentence that says why the file could not be read or written; None if there was no such problem.
+    """
+
+    changes: Counter[str]
+    problem: str | None = None
+
+
 async def merge(
     store: Store,
     settings: Settings,
@@ -32,7 +46,7 @@ async def merge(
     *,
     others: Set[Decision] = frozenset(),
     file_timeout_s: float | None = None,
-) -> str | None:
+) -> Merged:
     """Bring the database and the bot's file up to date with each other. It is safe to repeat, even concurrently.
 
     The database is updated even if the file cannot be used.
@@ -41,9 +55,6 @@ async def merge(
         bot_id: the bot that owns the database. If that is unknown, there is no file.
         others: decisions from other sources, which are merged too.
         file_timeout_s: how long to wait for each access to the file, whose disk may hang.
-
-    Returns:
-        A sentence that says why the file could not be read or written; None if there was no such problem.
 
     Raises:
         StoreDown: the database is unavailable.
@@ -66,10 +77,10 @@ async def merge(
         failure = error
     # Without a token, a mark matches nobody, as after the token has changed. A ban is then enforced by its id.
     key = settings.token().encode() if settings.telegram_token else secrets.token_bytes()
-    await _carry_out(store, known - recorded, partial(mark_of, key=key), now, settings.daily_tz)
+    changes = await _carry_out(store, known - recorded, partial(mark_of, key=key), now, settings.daily_tz)
     if failure is None:
-        return None
-    return f"Cannot use {path}: {failure.strerror or 'its disk does not respond'}."
+        return Merged(changes)
+    return Merged(changes, f"Cannot use {path}: {failure.strerror or 'its disk does not respond'}.")
 
 
 def _load(tx: Connection) -> tuple[set[Decision], set[Decision]]:
@@ -86,33 +97,38 @@ def _save(path: Path, known: set[Decision]) -> None:
 
 async def _carry_out(
     store: Store, new: set[Decision], mark: Callable[[int], str], now: datetime, tz: str
-) -> None:
+) -> Counter[str]:
     """Apply and record decisions. Each is recorded only with its effect, so an interrupted merge can be repeated."""
+    changes = Counter(deleted=0, banned=0, unbanned=0)
     bans_by_player: dict[int, set[Decision]] = {}
     for decision in new:
         if isinstance(decision, Ban):
             bans_by_player.setdefault(decision.player_id, set()).add(decision)
     for player_id, bans in sorted(bans_by_player.items()):
-        await store.transact(partial(_apply_bans, player_id=player_id, mark=mark(player_id), new=bans))
+        apply = partial(_apply_bans, player_id=player_id, mark=mark(player_id), new=bans)
+        if change := await store.transact(apply):
+            changes[change] += 1
 
     deletions = {decision for decision in new if isinstance(decision, Deletion)}
     if not deletions:
-        return
+        return changes
     async for ids in ranges(store.read, schema.players.c.id, after=0):
         for id in await store.read(partial(_find_deleted, ids=ids, deletions=deletions), long=True):
             step = partial(_forget_some, player_id=id, mark=mark(id), deletions=deletions, now=now, tz=tz)
             while await store.transact(step):
                 pass
+            changes["deleted"] += 1
     await store.transact(partial(decisions.record, decisions=deletions), long=True)
     await store.erase_remnants(rebuild=True)
+    return changes
 
 
-def _apply_bans(tx: Connection, player_id: int, mark: str, new: set[Decision]) -> None:
+def _apply_bans(tx: Connection, player_id: int, mark: str, new: set[Decision]) -> str | None:
+    """Apply a player's new bans and unbans. Return "banned" or "unbanned", or None if nothing changes for them."""
     decisions.record(tx, new)
     if in_force := decisions.bans_in_force(decisions.load_bans(tx, player_id)):
-        access.ban(tx, player_id, mark, max(ban.at for ban in in_force))
-    else:
-        access.unban(tx, player_id, mark)
+        return "banned" if access.ban(tx, player_id, mark, max(ban.at for ban in in_force)) else None
+    return "unbanned" if access.unban(tx, player_id, mark) else None
 
 
 def _find_deleted(tx: Connection, ids: Range, deletions: set[Deletion]) -> list[int]:

@@ -125,6 +125,26 @@ async def test_restore_reads_the_database_that_it_replaces(machine, game_of_thre
     assert f"{file.file_in(machine.folder, BOT_ID)} is missing" in output
 
 
+async def test_restore_counts_only_the_deletions_and_bans_that_change_the_backup(machine, game_of_three):
+    for id in (DI, ED):
+        await machine.run("player", "ban", str(id))
+    await machine.run("backup", "--replace", game_of_three)
+    assert "Then repeated" not in await machine.run("restore", "--replace", game_of_three)
+    later = {Deletion.of(id, NOW) for id in (ADA, BO, 98)} | {
+        Ban(CY, NOW),
+        Ban(99, NOW).lifted(),
+        Ban(DI, NOW),
+    }
+    await machine.run("player", "unban", str(ED))
+    file.append(file.file_in(machine.folder, BOT_ID), later)
+
+    output = await machine.run("restore", "--replace", game_of_three)
+
+    assert (
+        "Then repeated the later deletions and bans (players deleted: 2, banned: 1, unbanned: 1)." in output
+    )
+
+
 async def test_a_later_backup_protects_an_earlier_one_in_its_folder(machine, game_of_three, short_folder):
     await machine.run("player", "forget", "Ada", "--yes")
     await machine.run("player", "ban", "Bo")
