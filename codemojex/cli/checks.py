@@ -101,11 +101,11 @@ def audit(
     settings = load_admin_settings()
 
     async def audit_database() -> Any:
-        from codemojex.process.connections import open_database
+        from codemojex.cli.transaction import open_admin_database
         from codemojex.process.connections import run_audit as audit_all
         from codemojex.store.clock import SharedClock
 
-        async with open_database(settings) as store:
+        async with open_admin_database(settings) as store:
             now = (await SharedClock.of(store))()
             return await audit_all(store, settings, now, everything=everything)
 

@@ -221,7 +221,8 @@ def backup(
 ) -> None:
     """Back up the database to a file. Safe while the bot is running.
 
-    A running bot also takes a backup every day, in BACKUP_DIR.
+    A running bot also takes a backup every day, in BACKUP_DIR. If the database is empty or older than those backups,
+    this command overwrites nothing, and exits with 1 even after it has written a new file.
     """
     settings = load_admin_settings()
     from rich.filesize import decimal
@@ -245,6 +246,8 @@ def backup(
             "`codemojex restore FILE` loads it into PostgreSQL."
         )
     _print_result(settings, as_json, lines, {"file": file.absolute(), **asdict(result)})
+    if not replace:  # an operator may save such a database on purpose, but a cron job must report it
+        runtime.run(lambda: require_database(settings))
 
 
 @contextmanager

@@ -16,7 +16,7 @@ from codemojex.cli.arguments import JsonLines, Limit, Yes
 from codemojex.cli.common import Json, read_admin_settings
 from codemojex.cli.output import show_list, show_result
 from codemojex.cli.player_names import Name, PartialName, find_one, player_id
-from codemojex.cli.transaction import read, transact
+from codemojex.cli.transaction import open_admin_database, read, transact
 from codemojex.config.errors import CommandError
 
 if TYPE_CHECKING:
@@ -240,11 +240,10 @@ async def _is_known(player: int) -> bool | None:
     A database error is not raised, because pausing a player needs only the queue server.
     """
     from codemojex.play.people.players import is_known
-    from codemojex.process.connections import open_database
     from codemojex.store.errors import StoreError
 
     try:
-        async with open_database(read_admin_settings()) as store:
+        async with open_admin_database(read_admin_settings()) as store:
             return await store.read(lambda tx: is_known(tx, player))
     except StoreError:
         return None

@@ -14,7 +14,9 @@ import asyncio
 import contextlib
 import os
 import shlex
+import threading
 from collections.abc import Sequence
+from concurrent.futures import Future
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
@@ -26,6 +28,7 @@ from codemojex.config.settings import Settings
 from codemojex.process.connections import open_database_at, read_database_usage
 from codemojex.store import deployment, safety_copies
 from codemojex.store.clock import database_time
+from codemojex.store.engine import Store
 from codemojex.store.errors import MalformedDatabaseUrl, StoreError
 from codemojex.store.usage import Usage
 from codemojex.upkeep.backups.catalog import Catalog, Entry, catalog_file, read_catalog, source_name
@@ -33,6 +36,7 @@ from codemojex.upkeep.backups.status import backup_folders, safety_copy_folders
 
 # How long a database that is in use waits for its catalog, which may be on a network mount that hangs.
 _CATALOG_TIMEOUT_S = 10.0
+_WARNING_TIMEOUT_S = 0.5  # the same for a command that only prints a warning
 
 
 class WrongDatabase(StoreError):
@@ -70,7 +74,7 @@ async def diagnose(settings: Settings, previous_urls: Sequence[str] | None = Non
         StoreError: the configured database cannot be read.
     """
     usage = await read_database_usage(settings.store_url)
-    catalogs = await _load_catalogs(settings, usage)
+    catalogs = await _load_catalogs(settings, usage, _CATALOG_TIMEOUT_S if usage.is_used else None)
     if evidence := _describe_age(catalogs, settings.store_url, usage):
         return Diagnosis(_outdated_error(evidence))
     if usage.players:
@@ -94,6 +98,18 @@ async def require_database(settings: Settings) -> None:
         raise refusal
 
 
+async def outdated_warning(settings: Settings, store: Store) -> str | None:
+    """Return the explanation if the open database is older than its backups. Return None if that cannot be shown."""
+    with contextlib.suppress(StoreError):
+        usage = await store.read(
+            lambda tx: Usage(deployment.known_owner(tx), written_at=deployment.written_at(tx))
+        )
+        catalogs = await _load_catalogs(settings, usage, _WARNING_TIMEOUT_S)
+        if evidence := _describe_age(catalogs, settings.store_url, usage):
+            return str(_outdated_error(evidence))
+    return None
+
+
 async def accept_database(settings: Settings) -> list[NewerBackups]:
     """Record the present time in the database, and return the backups that were newer than it.
 
@@ -112,7 +128,7 @@ async def accept_database(settings: Settings) -> list[NewerBackups]:
             f"The database at {source_name(url)} belongs to bot {usage.bot_id}, but the token to bot "
             f"{settings.bot_id}. To fix this, {OTHER_BOT_ADVICE}."
         )
-    newer = _find_newer_backups(await _load_catalogs(settings, usage), url, usage)
+    newer = _find_newer_backups(await _load_catalogs(settings, usage, _CATALOG_TIMEOUT_S), url, usage)
     if usage.written_at is not None:  # a database without that time is never refused
         async with open_database_at(url) as store:
             await store.transact(lambda tx: deployment.set_written_at(tx, database_time(tx)))
@@ -145,13 +161,23 @@ def has_backup_catalog(settings: Settings) -> bool:
     return folder is not None and bot_id is not None and os.path.exists(catalog_file(folder, bot_id))
 
 
-async def _load_catalogs(settings: Settings, usage: Usage) -> dict[Path, Catalog]:
-    """Return the catalogs to compare the database with. A game is not kept waiting for the disk of its backups."""
+async def _load_catalogs(settings: Settings, usage: Usage, timeout_s: float | None) -> dict[Path, Catalog]:
+    """Return the catalogs to compare the database with, or none if their disk does not answer in time."""
     bot_id = settings.bot_id or usage.bot_id
     folders = backup_folders(settings, is_bot_known=bot_id is not None)
+    catalogs: Future[dict[Path, Catalog]] = Future()
+    catalogs.set_running_or_notify_cancel()
+
+    def read() -> None:
+        try:
+            catalogs.set_result(_read_catalogs(folders, bot_id))
+        except Exception as error:
+            catalogs.set_exception(error)
+
+    # A process waits for the threads of `asyncio.to_thread` before it exits, even if their disk hangs.
+    threading.Thread(target=read, daemon=True).start()
     with contextlib.suppress(TimeoutError):
-        async with asyncio.timeout(_CATALOG_TIMEOUT_S if usage.is_used else None):
-            return await asyncio.to_thread(_read_catalogs, folders, bot_id)
+        return await asyncio.wait_for(asyncio.wrap_future(catalogs), timeout_s)
     return {}
 
 

@@ -2,19 +2,24 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
+import os
 import re
 import threading
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 
 import pytest
 
 from codemojex.process import right_database
 from codemojex.process.right_database import WrongDatabase, require_database
 from codemojex.store import revision
-from codemojex.upkeep.backups.catalog import source_name
+from codemojex.upkeep.backups.catalog import catalog_file, source_name
 from tests.cli.stopped_bot import DAY, days_ago, doctor, on_default_database, play, settings_of
 from tests.store.backups.support import add_player, contents
+from tests.support.commands import run_in_folder
+from tests.support.forks import Program
 
 pytestmark = pytest.mark.slow
 
@@ -27,6 +32,11 @@ async def right_url(bot, tmp_path):
     add_player(url, 2)
     play(bot, 2, 1, url=url)
     return url
+
+
+async def run(bot, *words):
+    """Run a command, and keep its two output streams apart."""
+    return await asyncio.to_thread(run_in_folder, words, bot.folder, bot.environment)
 
 
 @on_default_database
@@ -57,7 +67,56 @@ async def test_cron_backup_of_an_abandoned_database_does_not_overwrite_a_good_on
     assert "db accept" in await bot.run("backup", "--replace", "cron.backup", code=1)
 
     assert (bot.folder / "cron.backup").read_bytes() == good_backup
-    await bot.run("backup", "new.backup")
+
+
+@on_default_database
+@pytest.mark.parametrize("has_settings", [True, False])
+async def test_backup_saves_an_abandoned_database_to_a_new_file_and_then_fails(bot, right_url, has_settings):
+    await bot.run("backup", "right.backup", DATABASE_URL=right_url)
+    if not has_settings:
+        (bot.folder / ".env").unlink()
+        del bot.environment["TELEGRAM_TOKEN"]
+
+    done = await run(bot, "backup", "new.backup", "--json")
+
+    assert done.returncode == 1
+    assert contents(f"sqlite:///{json.loads(done.stdout)['file']}")["players"] == contents(bot.url)["players"]
+    assert all(text in done.stderr for text in (f"{bot.url} was last used", right_url, "db accept"))
+
+
+@on_default_database
+async def test_downgrade_still_saves_an_abandoned_database(bot, right_url):
+    done = await run(bot, "db", "downgrade", "--to", "0.3.0", "--yes", "--json")
+
+    assert done.returncode == 0
+    assert Path(json.loads(done.stdout)["backup"]).is_file()
+
+
+@on_default_database
+@pytest.mark.parametrize("command", ["stats", "player ban 2", "audit"])
+async def test_commands_warn_once_about_an_abandoned_database_and_still_work(
+    bot, right_url, command, monkeypatch
+):
+    monkeypatch.setattr(right_database, "_WARNING_TIMEOUT_S", None)
+
+    done = await run(bot, *command.split(), "--json")
+
+    assert (done.returncode, bool(json.loads(done.stdout))) == (0, True)
+    [warning] = [line for line in done.stderr.splitlines() if "last used" in line]
+    assert all(text in warning for text in ("warning", bot.url, right_url, "DATABASE_URL"))
+    assert "last used" not in await bot.run(*command.split(), DATABASE_URL=right_url)
+
+
+@on_default_database
+async def test_command_works_and_exits_while_the_disk_of_the_backups_hangs(bot):
+    bot.backups.path.mkdir()
+    os.mkfifo(catalog_file(bot.backups.path, bot.id))  # opening it blocks forever
+    process = Program.start("stats", ["codemojex", "stats"], bot.environment, bot.folder, bot.folder / "log")
+
+    try:
+        assert await asyncio.to_thread(process.wait, 60) == 0, process.output
+    finally:
+        process.kill()
 
 
 @on_default_database
