@@ -38,7 +38,8 @@ if TYPE_CHECKING:
 _BLOCK_MARGIN_S = 5.0
 
 _SHARING_COMMANDS = frozenset(
-    "DEL EXISTS GET HEXISTS HGET HGETALL HMGET LRANGE PTTL PUBLISH PUBSUB SET SMEMBERS ZCARD ZMSCORE ZRANGE".split()  # noqa: SIM905
+    """DEL EXISTS GET HEXISTS HGET HGETALL HMGET HSET HSETNX LRANGE PEXPIRE PTTL PUBLISH PUBSUB SET SMEMBERS ZADD ZCARD
+    ZMSCORE ZRANGE ZREMRANGEBYSCORE""".split()  # noqa: SIM905
 )
 """The commands that may share a connection with other requests. Scripts may share one too. Any other command gets a
 connection to itself, because it might block the connection or change the connection's state.
