@@ -18,6 +18,7 @@ from django.db import DEFAULT_DB_ALIAS, Error, connections
 from django.utils.crypto import salted_hmac
 
 from ..queue.projects import Project
+from ..support.background import current_loop
 from ..support.stamps import django_stamp
 from .isolation import is_testing
 
@@ -29,9 +30,10 @@ RETRY_AFTER_S = (1.0, 60.0)
 
 
 class _StampReader:
-    """Reads the stamp in a thread, and keeps it for the life of the process.
+    """Reads the stamp on a connection of its own, and keeps it for the life of the process.
 
-    Django refuses queries on an event loop, and the caller's connection may be in a transaction or a tenant's schema.
+    The caller's connection may be in a transaction or a tenant's schema. The query usually runs in a thread, because a
+    database may not answer, and because Django refuses queries on an event loop.
     """
 
     def __init__(self) -> None:
@@ -44,9 +46,14 @@ class _StampReader:
         """Return the stamp, which is empty while it cannot be read."""
         now = time.monotonic()
         if now >= self._retry_at and not (self._thread and self._thread.is_alive()):
-            thread = threading.Thread(target=self._read, name="emq-project", daemon=True)
-            thread.start()
-            self._thread, self._wait_until = thread, now + READ_WAIT_S
+            if waits and current_loop() is None and connections[DEFAULT_DB_ALIAS].vendor == "sqlite":
+                # Under gevent, waiting for a thread would let another request run. That request would block the whole
+                # process while it waited for the write lock, which the caller may hold.
+                self._read()
+            else:
+                thread = threading.Thread(target=self._read, name="emq-project", daemon=True)
+                thread.start()
+                self._thread, self._wait_until = thread, now + READ_WAIT_S
             self._retry_at, self._pause_s = now + self._pause_s, min(2 * self._pause_s, RETRY_AFTER_S[1])
         if waits and self._thread:
             self._thread.join(max(0, self._wait_until - now))
@@ -61,6 +68,8 @@ def _read_stamp() -> str:
     with contextlib.closing(connections.create_connection(DEFAULT_DB_ALIAS)) as database:
         # The caller may hold the last connection of the pool.
         options = {name: value for name, value in database.settings_dict["OPTIONS"].items() if name != "pool"}
+        if database.vendor == "sqlite":
+            options["timeout"] = READ_WAIT_S
         database.settings_dict = database.settings_dict | {"OPTIONS": options}
         with database.cursor() as cursor:
             cursor.execute("SELECT MIN(applied) FROM django_migrations")

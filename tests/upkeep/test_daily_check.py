@@ -16,7 +16,7 @@ from sqlalchemy import insert
 from codemojex.config.settings import Settings
 from codemojex.monitoring.checks.data import data_findings
 from codemojex.process.inspector import inspect_in_child
-from codemojex.store import schema
+from codemojex.store import deployment, schema
 from codemojex.store.engine import open_store
 from codemojex.upkeep import child
 from codemojex.upkeep.backups.folder import BackupFolder
@@ -89,7 +89,10 @@ async def test_damage_that_a_backup_finds_fails_doctor(sqlite_url, command, tmp_
             DailyCheck(store, inspector(sqlite_url), lambda: T0),
             BackupFolder(tmp_path / "backups", 7),
         )
-        await BackupScheduler(settings, folder, store.file, lambda: T0, on_damage=check.check).check()
+        read_written_at = partial(store.read, deployment.written_at)
+        await BackupScheduler(
+            settings, folder, store.file, lambda: T0, read_written_at, on_damage=check.check
+        ).check()
 
     assert await command("doctor") == {"integrity"}
 

@@ -165,6 +165,7 @@ project._reader._retry_at = 0
     assert [read_stamp(claim.payload)[:7] for claim in claims] == ["", "django:"]
 
 
+@pytest.mark.thorough
 def test_database_that_never_answers_delays_calls_only_briefly(tmp_path: Path, emq_server: str) -> None:
     source = f"""
 import threading
@@ -175,4 +176,6 @@ for _ in range(3): project.project_stamp()
 {ENQUEUE.format("it")}
 print(sum(thread.name == "emq-project" for thread in threading.enumerate()))
 """
-    assert Site(tmp_path / "shop", emq_server).script(source) == "1"
+    database = {"ENGINE": "django.db.backends.postgresql", "NAME": "shop", "HOST": "database.example"}
+
+    assert Site(tmp_path / "shop", emq_server, database).script(source) == "1"
