@@ -25,6 +25,11 @@ def with_stamp(payload: str, stamp: str) -> str:
     return f'{payload[:-1]},"project":"{stamp}"}}' if stamp else payload
 
 
+def stamped_end(stamp: str) -> bytes:
+    """Return how a payload ends if it has this stamp and no trace context."""
+    return with_stamp("}", stamp).encode()
+
+
 def read_stamp(payload: bytes) -> str:
     """Return a payload's stamp without parsing its arguments. It is empty if there is none."""
     start = payload.rfind(_MEMBER)

@@ -25,7 +25,7 @@ from ...queue.jobs import Queue
 from ...queue.projects import ANY_PROJECT_VARIABLE, Project
 from ...results import Claim, Unrunnable
 from ...support.background import wait_at_most
-from ...support.stamps import is_django_stamp, read_stamp
+from ...support.stamps import is_django_stamp, read_stamp, stamped_end
 from ..options import MAX_DELAY_MS
 from ..retries import Retries
 from ..settling.completer import Completer
@@ -92,6 +92,11 @@ class Ownership:
         if self._known_failures != self._retries.connection_failures:  # the server may have restarted empty
             self._known_failures = self._retries.connection_failures
             self._is_record_due.set()
+        own_ends = tuple(map(stamped_end, project.stamps()))
+        if not [
+            claim for claim in claims if not claim.payload.endswith(own_ends)
+        ]:  # the usual case must be fast
+            return claims
         stamps = [read_stamp(claim.payload) for claim in claims]
         if not (others := {stamp for stamp in set(stamps) if not project.owns(stamp)}):
             return claims
