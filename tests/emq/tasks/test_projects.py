@@ -228,6 +228,18 @@ async def test_job_of_a_django_project_is_foreign_to_an_app(default_queue: emq.Q
     assert ((await run_workers(default_queue, blog.workload)).delayed, blog.ran) == (1, [])
 
 
+async def test_one_claim_can_hold_the_jobs_of_several_projects(default_queue: emq.Queue) -> None:
+    shop, blog = service("shop"), service("blog")
+    await serve_once(default_queue, shop)
+    worker = emq.Worker(default_queue, blog.workload)  # it is not running, so it has read no records yet
+    from_django = emq.mint("JOB"), with_stamp(blog.send.payload(), "django:12345678:9abcdef0")
+    await default_queue.enqueue_many([shop.send.job(), from_django, own := blog.send.job()])
+
+    claims = await worker._ownership.own_among(await default_queue.claim_batch(3))
+
+    assert [claim.id for claim in claims] == [own[0]]
+
+
 async def test_job_waits_while_the_records_cannot_be_read(
     default_queue: emq.Queue, monkeypatch: pytest.MonkeyPatch
 ) -> None:
