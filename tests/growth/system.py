@@ -96,6 +96,9 @@ async def measure(database_url: str, queue_url: str, players: int, prepare: Prep
         patch.setattr(waiting, "_INITIAL_POLL_INTERVAL_S", 0.015)
         patch.setattr(hub, "POLL_INTERVAL_S", 0.1)
         patch.setattr(monitor, "FIRST_DELAY_S", 0)  # or a fast machine finishes before the first check
+        # After a rebuild, SQLite reads the schema again, and that would count for whichever statement came next.
+        patch.setattr("codemojex.store.wal._MAX_REBUILT_BYTES", 0)
+        patch.setattr("codemojex.upkeep.scrubber.FIRST_DELAY_S", 1)
         # Planning reads rows too. With one connection that keeps its plans, it happens in the same steps at each size.
         patch.setattr(postgres, "PLAN_MAX_AGE_S", math.inf)
         patch.setattr("codemojex.process.connections.open_store", partial(open_store, connections=1))
