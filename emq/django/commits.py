@@ -69,7 +69,7 @@ class UnsentTask:
         outbox_database: str | None,
     ) -> None:
         self.job = job
-        self.is_sent = False
+        self.is_sent: bool = False
         self._task = task
         self._send = send
         self._uncommitted = aliases

@@ -25,7 +25,7 @@ class Project:
         self, stamps: Callable[[], Sequence[str]], apps: Mapping[str, Collection[str]] | None = None
     ) -> None:
         self.stamps = stamps
-        self.apps = apps or {}
+        self.apps: Mapping[str, Collection[str]] = apps or {}
 
     def owns(self, stamp: str) -> bool:
         """Return whether work with this stamp is this project's. Work without a stamp is every project's."""

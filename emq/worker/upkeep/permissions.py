@@ -55,7 +55,7 @@ class PermissionCheck:
     def __init__(self, queue: Queue, changed: asyncio.Event) -> None:
         self._queue = queue
         self._changed = changed
-        self.answered = asyncio.Event()
+        self.answered: asyncio.Event = asyncio.Event()
 
     async def run(self) -> None:
         """Ask until the server has answered. Raise ``ServerRefused`` if the account lacks a needed permission."""
