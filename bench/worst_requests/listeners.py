@@ -21,7 +21,7 @@ from codemojex.local.telegram.init_data import sign
 from codemojex.local.web.listener import free_address
 from codemojex.miniapp import bodies
 from codemojex.miniapp.routes import ROUTES
-from codemojex.monitoring.console import GamePages
+from codemojex.monitoring.console.pages import GamePages
 from codemojex.monitoring.listener import Listener
 from codemojex.net.http_listener import Budget, HttpListener
 from codemojex.testing.game import Game

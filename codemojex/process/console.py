@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from codemojex.config.settings import Settings
-from codemojex.monitoring.console import GamePages
+from codemojex.monitoring.console.pages import GamePages
 from codemojex.monitoring.queues import work_by_queue
 from codemojex.process.connections import open_database, queue_server
 from codemojex.process.server_guard import ServerGuard

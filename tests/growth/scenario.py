@@ -13,7 +13,7 @@ from functools import partial
 from bench.population import CODE, NEAR_MISS
 from codemojex.bot.handlers import command_table
 from codemojex.local.miniapp_client import MiniAppClient
-from codemojex.monitoring import console
+from codemojex.monitoring.console.health import Snapshot
 from codemojex.monitoring.prober import Prober
 from codemojex.monitoring.queries import reports
 from codemojex.play.views.leaderboards import Period
@@ -60,7 +60,7 @@ async def idle(stage: Stage) -> None:
     await stage.cycle("metrics", prober.metrics)
     await prober.close()
     read = stage.game.app.store.read
-    await stage.cycle("console, health", partial(read, console.Snapshot.read))
+    await stage.cycle("console, health", partial(read, Snapshot.read))
     await stage.cycle("console, games", partial(read, partial(reports.open_games, limit=10)))
 
 

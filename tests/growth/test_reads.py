@@ -7,7 +7,7 @@ import shutil
 import pytest
 from sqlalchemy import make_url
 
-from codemojex.monitoring import console
+from codemojex.monitoring.console import health
 from codemojex.monitoring.queries import outcomes
 from codemojex.play.views import leaderboards, points
 from codemojex.testing.servers import postgres_database
@@ -25,7 +25,7 @@ def small_limits(monkeypatch):
     """A read with a limit grows until it reaches that limit, so the smaller population must reach it too."""
     for module in (leaderboards, points):
         monkeypatch.setattr(module, "MAX_RANK", 15)
-    monkeypatch.setattr(console, "_MAX_CHART_GUESSES", 100)
+    monkeypatch.setattr(health, "MAX_CHART_GUESSES", 100)
     monkeypatch.setattr(outcomes, "_WINDOW_ROWS", 2)
 
 

@@ -12,7 +12,9 @@ import pytest
 
 import emq
 from codemojex.config.settings import Settings
-from codemojex.monitoring.console import GamePages, charts, game
+from codemojex.monitoring.console.charts import charts
+from codemojex.monitoring.console.games import game
+from codemojex.monitoring.console.pages import GamePages
 from codemojex.monitoring.queries import reports
 from codemojex.play.admission import enqueued, updates
 from codemojex.store.deployment import set_maintenance

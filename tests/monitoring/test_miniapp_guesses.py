@@ -7,7 +7,8 @@ from datetime import timedelta
 
 import pytest
 
-from codemojex.monitoring import console
+from codemojex.monitoring.console.charts import charts
+from codemojex.monitoring.console.guesses import guesses as guesses_page
 from codemojex.monitoring.queries import reports
 from tests.monitoring.promql import evaluate
 from tests.monitoring.scenes import RULES, Scene
@@ -47,7 +48,7 @@ async def test_a_bot_with_only_app_traffic_is_monitored(game, monkeypatch):
     steps = await game.app.store.read(lambda tx: reports.trace_guess(tx, guess.id))
     assert steps[0].about == f"player {guess.player_id}, game {guess.game_id}, in the Mini App"
     assert (steps[-1].label, steps[-1].about) == ("delivered", "shown by the Mini App; no message is sent")
-    assert ">in the app<" in str(console.guesses([guess]))
+    assert ">in the app<" in str(guesses_page([guess]))
 
 
 def test_app_guesses_do_not_hide_slow_chat_replies_in_the_console():
@@ -55,6 +56,6 @@ def test_app_guesses_do_not_hide_slow_chat_replies_in_the_console():
     app = replace(chat, told_at=T0, in_app=True)
     now = T0 + timedelta(seconds=60)
 
-    *_, mixed = console.charts([*[app] * 200, chat], [], now)
+    *_, mixed = charts([*[app] * 200, chat], [], now)
 
-    assert mixed == console.charts([chat], [], now)[-1]
+    assert mixed == charts([chat], [], now)[-1]

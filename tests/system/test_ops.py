@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from codemojex.monitoring.console import fetch_process_report
+from codemojex.monitoring.console.process_report import fetch_process_report
 from codemojex.store.engine import open_store
 from codemojex.store.schema import games
 from tests.support.ports import free_port

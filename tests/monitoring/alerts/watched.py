@@ -17,7 +17,7 @@ from codemojex.cli.doctor.roles import check_roles
 from codemojex.config.settings import Settings
 from codemojex.monitoring import probe
 from codemojex.monitoring.checks import machine
-from codemojex.monitoring.console import GamePages
+from codemojex.monitoring.console.pages import GamePages
 from codemojex.monitoring.findings import Finding, Level
 from codemojex.monitoring.monitor import INTERVAL_S, Monitor
 from codemojex.process import alerts

@@ -1,0 +1,80 @@
+"""The Games pages: the games in progress, and one game."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import emq
+from codemojex.config.settings import Settings
+from codemojex.monitoring.console.guesses import guess_table
+from codemojex.monitoring.console.parts import FETCH_LIMIT, capped_table, game_link, unix_ms
+from codemojex.monitoring.queries import reports
+from codemojex.monitoring.queries.reports import GuessTimes, OpenGame
+from codemojex.play.lifecycle.votes import end
+from codemojex.store.clock import SharedClock
+from codemojex.store.engine import Store
+from emq.console.markup import Content, Html, ago, button, definition_list, join, live, tag
+from emq.console.routing import Answer, Page, Request
+
+
+async def answer(store: Store, settings: Settings, request: Request) -> Answer:
+    if "id" not in request.query:
+        return Page("Games", games(await store.read(lambda tx: reports.open_games(tx, FETCH_LIMIT))))
+    number = int(request.query["id"]) if request.query["id"].isdecimal() else 0
+    if request.form is not None:
+        now, tz = (await SharedClock.of(store))(), settings.daily_tz
+        ending = await store.transact(lambda tx: end(tx, number, now, emq.mint, tz))
+        return (
+            "This game cannot be ended."
+            if ending is None
+            else "The game is over. Its players will be notified."
+        )
+    open_games, times = await store.read(
+        lambda tx: (reports.open_games(tx, 1, number), reports.latest_guesses(tx, FETCH_LIMIT, number))
+    )
+    return Page(f"Game {number}", game(number, open_games[0] if open_games else None, times))
+
+
+def games(open_games: Sequence[OpenGame]) -> Html:
+    """Render the open games, newest first."""
+    rows = [
+        (
+            game_link(open_game.id),
+            open_game.room,
+            str(open_game.chat_id or ""),
+            f"{open_game.level}, {open_game.mode}",
+            open_game.guesses,
+            ago(unix_ms(open_game.opened_at)),
+            ago(unix_ms(open_game.closes_at)),
+        )
+        for open_game in open_games
+    ]
+    columns = ("Game", "Room", "Chat", "Level and mode", "Guesses", "Opened", "Closes")
+    return live("games", capped_table(columns, rows, "No games in progress."))
+
+
+def game(number: int, open_game: OpenGame | None, times: Sequence[GuessTimes]) -> Html:
+    """Render one game and the timing of its guesses."""
+    confirmation = "End this game? Its players will see the code, and it is scored as given up."
+    facts: list[tuple[str, Content]] = (
+        [
+            ("Room", open_game.room),
+            ("Level", open_game.level),
+            ("Mode", open_game.mode),
+            ("Guesses", f"{open_game.guesses:,}"),
+            ("Opened", ago(unix_ms(open_game.opened_at))),
+            ("Closes", ago(unix_ms(open_game.closes_at))),
+        ]
+        if open_game
+        else [("State", "not in progress")]
+    )
+    return join(
+        [
+            tag("h1", f"Game {number}"),
+            tag("form", button("End", "end", confirm=confirmation, class_="bad"), method="post", class_="bar")
+            if open_game
+            else None,
+            definition_list(facts),
+            live("guesses", guess_table(times)),
+        ]
+    )
