@@ -245,8 +245,8 @@ class AiohttpRequest(BaseRequest):
         if not _is_bot_api_response(status, result.parsed):
             error_class = GatewayError if status >= 500 else NotTelegram
             raise error_class(f"HTTP {status} from {self._describe_route(url)} is not a Bot API response")
-        # The game's own requests pass other data or none, and their results never reach the library's classes.
-        if isinstance(request_data, RequestData) or not result.parsed["ok"]:
+        # Only the poller passes no data, and its updates stay whole.
+        if request_data is not None or not result.parsed["ok"]:
             self._trim(url, result.parsed)
         return status, result
 

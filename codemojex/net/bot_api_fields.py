@@ -139,6 +139,20 @@ def _message(value: Any) -> Any:
     return fields if _ATTACHMENTS.isdisjoint(value) else fields | {"document": _DOCUMENT}
 
 
+_EMPTY_MESSAGE = _placeholders(telegram.Message)
+
+
+def _sent_message(value: Any) -> Any:
+    """Read only a message's id, which may be missing. An error would make the game send the message again."""
+    message_id = value.get("message_id") if isinstance(value, dict) else None
+    return _EMPTY_MESSAGE | {"message_id": message_id if type(message_id) is int else None}
+
+
+def _success(_: Any) -> bool:
+    """Replace an edited message, which the game does not read, with True, which Telegram returns for some edits."""
+    return True
+
+
 _BOT_AS_MEMBER = _member(is_member=_BOOL)
 
 trim_update: Reader = _object(
@@ -199,7 +213,9 @@ RESULT_READERS: Mapping[str, Reader] = {
         _object(telegram.MenuButton, {"type": _STR}),
     ),
     "savePreparedInlineMessage": _object(telegram.PreparedInlineMessage, {"id": _STR}),
-    "sendMessage": _object(telegram.Message, {"message_id": _INT}),
+    "sendMessage": _sent_message,
+    "editMessageText": _success,
+    "editMessageReplyMarkup": _success,
     "sendDocument": _object(telegram.Message, {"message_id": _INT}),
     "sendPhoto": _object(
         telegram.Message,

@@ -7,18 +7,15 @@ are therefore neither stored nor retried. While Telegram is unresponsive, the ol
 from __future__ import annotations
 
 import asyncio
-import json
 from collections import deque
 from collections.abc import Iterable
-from typing import cast
+from typing import Any
 
 import structlog
 from telegram import Bot
 from telegram.error import TelegramError
-from telegram.request import RequestData
 
 from codemojex.net.bot_api import describe_error
-from codemojex.outbound.send import FormData
 from codemojex.play.outbox.buttons import Answer, InlineAnswer, MessageDeletion
 
 log = structlog.get_logger(__name__)
@@ -92,12 +89,9 @@ class CallbackAnswers:
         self._wakeup.set()
 
     async def _send(self, answer: Answer) -> None:
-        method, form = _build_request(answer)
-        timeouts = dict.fromkeys(_TIMEOUT_ARGS, self._timeout_s)
         try:
             async with asyncio.timeout(self._timeout_s):
-                data = cast(RequestData, FormData(form))
-                await self._bot.request.post(f"{self._bot.base_url}/{method}", data, **timeouts)
+                await _request(self._bot, answer, dict.fromkeys(_TIMEOUT_ARGS, self._timeout_s))
         except (TelegramError, TimeoutError) as error:
             # The query has expired or Telegram is unavailable. The player can tap again.
             self.failed += 1
@@ -108,23 +102,13 @@ class CallbackAnswers:
             self.sent += 1
 
 
-def _build_request(answer: Answer) -> tuple[str, dict[str, str]]:
-    """Return the Bot API method and the parameters that send an answer."""
+async def _request(bot: Bot, answer: Answer, timeouts: dict[str, Any]) -> None:
     if isinstance(answer, MessageDeletion):
-        return "deleteMessage", {"chat_id": str(answer.chat_id), "message_id": str(answer.message_id)}
-    if isinstance(answer, InlineAnswer):
+        await bot.delete_message(answer.chat_id, answer.message_id, **timeouts)
+    elif isinstance(answer, InlineAnswer):
         # The results are specific to the user and can change with their next guess.
-        cache_options = {"is_personal": "true", "cache_time": "1"}
-        return "answerInlineQuery", {
-            "inline_query_id": answer.id,
-            "results": json.dumps(answer.results),
-            **cache_options,
-        }
-    form = {"callback_query_id": answer.id}
-    if answer.text is not None:
-        form["text"] = answer.text
-    if answer.alert:
-        form["show_alert"] = "true"
-    if answer.link is not None:
-        form["url"] = answer.link
-    return "answerCallbackQuery", form
+        await bot.answer_inline_query(
+            answer.id, [], cache_time=1, is_personal=True, api_kwargs={"results": answer.results}, **timeouts
+        )
+    else:
+        await bot.answer_callback_query(answer.id, answer.text, answer.alert or None, answer.link, **timeouts)

@@ -3,24 +3,20 @@
 Responses are classified into a few kinds. `Unknown` means that the message may have been accepted, so it may be resent
 only once. Every error is `Unknown` unless no connection was established or Telegram refused the request with a 4xx
 status. After an `Unknown`, the sender probes Telegram until it answers, so that the one retry is not wasted.
-
-Text messages use python-telegram-bot's HTTP layer and exceptions, but not its model classes. Building a `Message` costs
-more than the request, and only its id is needed.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-import json
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, cast
+from typing import Any
 
 import structlog
-from telegram import Bot, InputFile, ReplyParameters
+from telegram import Bot, InputFile, LinkPreviewOptions, ReplyParameters
 from telegram.constants import ParseMode
 from telegram.error import (
     BadRequest,
@@ -32,9 +28,7 @@ from telegram.error import (
     RetryAfter,
     TelegramError,
 )
-from telegram.request import RequestData
 
-from codemojex import fast_json
 from codemojex.config.advice import RESTART_ADVICE
 from codemojex.net.bot_api import (
     NOT_SENT_ERRORS,
@@ -51,7 +45,6 @@ from codemojex.outbound.limits.throttle import Throttle
 from codemojex.outbound.messages import (
     NOT_STARTED,
     Blocked,
-    Document,
     Expired,
     GroupMigrated,
     Outgoing,
@@ -74,19 +67,9 @@ from emq import parse
 
 log = structlog.get_logger(__name__)
 
-_NO_PREVIEW = '{"is_disabled":true}'
+_NO_PREVIEW = LinkPreviewOptions(is_disabled=True)
 # The 🎉 effect; Telegram does not document these ids and may retire them.
 _CONFETTI_EFFECT_ID = "5046509860389126442"
-
-
-class FormData:
-    """A lightweight substitute for `RequestData`, with only the attributes that a `BaseRequest` reads."""
-
-    contains_files = False
-    multipart_data: Mapping[str, Any] = {}
-
-    def __init__(self, parameters: Mapping[str, str]) -> None:
-        self.json_parameters = parameters
 
 
 async def request(
@@ -103,57 +86,40 @@ async def request(
         telegram.error.TelegramError: the request failed.
     """
     text = message.text if markup else to_plain_text(message.text)
+    options = _timeouts(timeout_s) | {
+        "parse_mode": ParseMode.HTML if markup else None,
+        # A notice stores its buttons in the Bot API's format, so the library does not need to build them.
+        "api_kwargs": {"reply_markup": message.markup or None},
+    }
+    chat_id, placement = message.chat_id, _topic_and_reply(message)
     if message.document is not None:
-        return await _send_document(bot, message, message.document, text, timeout_s, markup=markup)
+        file = InputFile(message.document.content, filename=message.document.name)
+        return (await bot.send_document(chat_id, file, text or None, **options, **placement)).message_id
     if message.picture is not None:
         uploads = uploads or Uploads()
         if (photo := await uploads.file_id_or_png(message.picture, timeout_s / 2)) is not None:
-            options = _file_options(message, timeout_s, markup=markup)
-            sent_message = await bot.send_photo(message.chat_id, photo, caption=text or None, **options)
+            sent_message = await bot.send_photo(chat_id, photo, text or None, **options, **placement)
             if sent_message.photo:
                 uploads.keep(message.picture, sent_message.photo[-1].file_id)
             return sent_message.message_id
-    form = {"chat_id": str(message.chat_id), "text": text, "link_preview_options": _NO_PREVIEW}
-    if markup:
-        form["parse_mode"] = ParseMode.HTML
-    if message.markup:
-        form["reply_markup"] = fast_json.dumps(message.markup).decode()
-    if message.edits is None:
-        method = "sendMessage"
-        form |= _thread_and_reply(message)
-        if message.celebrates:
-            form["message_effect_id"] = _CONFETTI_EFFECT_ID
-        if message.silent:
-            form["disable_notification"] = "true"
-    else:
-        method, form["message_id"] = "editMessageText", str(message.edits)
-    data = cast(RequestData, FormData(form))
-    result = await bot.request.post(f"{bot.base_url}/{method}", data, **_timeouts(timeout_s))
-    # For some edits, Telegram returns True instead of the message.
-    message_id = result.get("message_id") if isinstance(result, dict) else None
-    return message_id if isinstance(message_id, int) else message.edits
+    if message.edits is not None:
+        await bot.edit_message_text(text, chat_id, message.edits, link_preview_options=_NO_PREVIEW, **options)
+        return message.edits
+    sent_message = await bot.send_message(
+        chat_id,
+        text,
+        link_preview_options=_NO_PREVIEW,
+        message_effect_id=_CONFETTI_EFFECT_ID if message.celebrates else None,
+        disable_notification=message.silent or None,
+        **options,
+        **placement,
+    )
+    return sent_message.message_id
 
 
-async def _send_document(
-    bot: Bot, message: Outgoing, document: Document, text: str, timeout_s: float, *, markup: bool
-) -> int:
-    file = InputFile(document.content, filename=document.name)
-    options = _file_options(message, timeout_s, markup=markup)
-    return (await bot.send_document(message.chat_id, file, caption=text or None, **options)).message_id
-
-
-def _file_options(message: Outgoing, timeout_s: float, *, markup: bool) -> dict[str, Any]:
-    """Return the arguments for sending a file, apart from the file and its caption."""
-    options = _timeouts(timeout_s) | {"parse_mode": ParseMode.HTML if markup else None}
-    if message.markup:
-        options["api_kwargs"] = {"reply_markup": message.markup}
-    quoted_id = message.quoted
-    return options | {
-        "message_thread_id": message.topic,
-        "reply_parameters": ReplyParameters(quoted_id, allow_sending_without_reply=True)
-        if quoted_id
-        else None,
-    }
+def _topic_and_reply(message: Outgoing) -> dict[str, Any]:
+    reply = ReplyParameters(message.quoted, allow_sending_without_reply=True) if message.quoted else None
+    return {"message_thread_id": message.topic, "reply_parameters": reply}
 
 
 def _timeouts(timeout_s: float) -> dict[str, Any]:
@@ -167,33 +133,23 @@ def _timeouts(timeout_s: float) -> dict[str, Any]:
     }
 
 
-def _thread_and_reply(message: Outgoing) -> dict[str, str]:
-    form = {"message_thread_id": str(message.topic)} if message.topic else {}
-    if message.quoted:
-        reply = {"message_id": message.quoted, "allow_sending_without_reply": True}
-        form["reply_parameters"] = json.dumps(reply)
-    return form
-
-
 async def remove_old_card(bot: Bot, chat_id: int, message_id: int, *, read_timeout: float) -> None:
     """Delete the previous message of a card that has moved, or at least remove its buttons. Safe to repeat.
 
     Raises:
         telegram.error.TelegramError: a request failed.
     """
-    data = cast(RequestData, FormData({"chat_id": str(chat_id), "message_id": str(message_id)}))
     try:
-        await bot.request.post(f"{bot.base_url}/deleteMessage", data, read_timeout=read_timeout)
+        await bot.delete_message(chat_id, message_id, read_timeout=read_timeout)
     except BadRequest as error:
         if "not found" not in error.message.lower():  # messages over two days old cannot be deleted
-            await bot.request.post(f"{bot.base_url}/editMessageReplyMarkup", data, read_timeout=read_timeout)
+            await bot.edit_message_reply_markup(chat_id, message_id, read_timeout=read_timeout)
 
 
 async def remove_old_cards(bot: Bot, chat_id: int, message_ids: list[int], *, read_timeout: float) -> None:
     """Like `remove_old_card`, for up to 100 messages in one request."""
-    data = cast(RequestData, FormData({"chat_id": str(chat_id), "message_ids": json.dumps(message_ids)}))
     try:
-        await bot.request.post(f"{bot.base_url}/deleteMessages", data, read_timeout=read_timeout)
+        await bot.delete_messages(chat_id, message_ids, read_timeout=read_timeout)
     except BadRequest:  # one undeletable message fails the whole request
         for message_id in message_ids:
             await remove_old_card(bot, chat_id, message_id, read_timeout=read_timeout)

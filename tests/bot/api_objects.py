@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from operator import methodcaller
 from typing import Any, NamedTuple
 
 from telegram import Bot
@@ -227,6 +228,10 @@ REPLIES = [
     ),
     _attributes("savePreparedInlineMessage", {"id": "p", "expiration_date": 1}, "id", ADA, {}),
     _attributes("sendMessage", _BOARD, "message_id", ADA, "An alert"),
+    *(
+        Reply(method, _BOARD, "", methodcaller(method, *arguments), lambda edited: edited, True)
+        for method, *arguments in [("editMessageText", "text", ADA, 90), ("editMessageReplyMarkup", ADA, 90)]
+    ),
     _attributes("sendDocument", _BOARD | {"document": _FILE}, "message_id", ADA, b"{}"),
     Reply(
         "sendPhoto",

@@ -127,4 +127,9 @@ async def test_a_damaged_reply_raises_only_the_error_that_every_caller_handles(t
             except NotTelegram:
                 failed_methods.add(reply.method)
 
-    assert failed_methods == RESULT_READERS.keys()
+    # A message that Telegram has accepted must not be sent again, whatever the result holds.
+    assert RESULT_READERS.keys() - failed_methods == {
+        "sendMessage",
+        "editMessageText",
+        "editMessageReplyMarkup",
+    }

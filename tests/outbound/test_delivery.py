@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from datetime import timedelta
+from unittest import mock
 
 import aiohttp
 import pytest
 from aiohttp.client_reqrep import ConnectionKey
+from telegram import Bot
 from telegram.error import (
     BadRequest,
     ChatMigrated,
@@ -17,6 +19,7 @@ from telegram.error import (
     TelegramError,
     TimedOut,
 )
+from telegram.request import BaseRequest
 
 from codemojex.net.bot_api import NotTelegram
 from codemojex.outbound.messages import (
@@ -35,17 +38,10 @@ from codemojex.texts.markup import Html
 from tests.outbound.harness import NOON
 
 
-class FakeBot:
-    """A bot whose every request raises the given error."""
-
-    base_url = "http://telegram.invalid/bot"
-
-    def __init__(self, error: Exception) -> None:
-        self.request = self
-        self._error = error
-
-    async def post(self, *_: object, **__: object) -> None:
-        raise self._error
+def failing_bot(error: Exception) -> Bot:
+    """Return a bot whose every request raises the given error."""
+    transport = mock.Mock(BaseRequest, post=mock.AsyncMock(side_effect=error))
+    return Bot("1:token", "http://telegram.example/bot", request=transport, get_updates_request=transport)
 
 
 NOT_CONNECTED = aiohttp.ClientConnectorError(
@@ -88,7 +84,7 @@ async def test_deliver_returns_unsent_only_if_the_error_proves_that_nothing_was_
 ) -> None:
     message = Outgoing(1, 0, ("JOB00000000001",), 1, NOON, Html("hello"))
 
-    outcome = await deliver(FakeBot(error), message, 1.0)  # type: ignore[arg-type]
+    outcome = await deliver(failing_bot(error), message, 1.0)
 
     assert type(outcome) is kind
     if isinstance(error, RetryAfter):
@@ -108,4 +104,4 @@ async def test_deliver_returns_unsent_only_if_the_error_proves_that_nothing_was_
 async def test_deliver_classifies_the_errors_of_an_edit(description: str, outcome: SendOutcome) -> None:
     message = Outgoing(1, 0, ("JOB00000000001",), 1, NOON, Html("hello"), card_id=3, edits=9)
 
-    assert await deliver(FakeBot(BadRequest(description)), message, 1.0) == outcome  # type: ignore[arg-type]
+    assert await deliver(failing_bot(BadRequest(description)), message, 1.0) == outcome
