@@ -17,6 +17,9 @@ REMEMBER_S = 600.0
 MAX_REMEMBERED = 50_000
 """The maximum number of players to remember, which is ten times the limit on event streams."""
 
+RESERVE_S = 10.0
+"""How long a stream is kept free for an admitted newcomer, who opens it only once they have a board."""
+
 _REPORT_REFUSALS_S = 900.0
 
 # The rates are in newcomers a second.
@@ -35,11 +38,12 @@ class Refusals(NamedTuple):
 
 
 class Door:
-    """Admits every player whom this process has served recently, and as many newcomers as it has time for.
+    """Admits every player whom this process has served recently, and as many newcomers as it has time and streams for.
 
     Args:
         waited_s: returns how long requests are waiting for their turn.
         has_stream: returns whether a player has an open event stream.
+        free_streams: returns how many more event streams newcomers may open.
         clock: returns monotonic seconds.
 
     Attributes:
@@ -50,12 +54,15 @@ class Door:
         self,
         waited_s: Callable[[], float],
         has_stream: Callable[[int], bool],
+        free_streams: Callable[[], int],
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self.admitted = self.refused = 0
         self._waited_s = waited_s
         self._has_stream = has_stream
+        self._free_streams = free_streams
         self._clock = clock
+        self._reserved_at: OrderedDict[int, float] = OrderedDict()  # oldest reservation first
         self._served_at: OrderedDict[int, float] = OrderedDict()  # least recently served first
         self._pace = _Pace(clock())
         self._refused_at, self._refused_in_rush = -math.inf, 0
@@ -64,12 +71,15 @@ class Door:
         """Return whether to serve a player's session, and remember the player if so."""
         now = self._clock()
         if now - self._served_at.get(player_id, -math.inf) >= REMEMBER_S and not self._has_stream(player_id):
-            if not self._pace.allows(now, is_full=self._waited_s() > MAX_WAIT_S):
+            if not (
+                self._has_free_stream(now) and self._pace.allows(now, is_full=self._waited_s() > MAX_WAIT_S)
+            ):
                 self.refused += 1
                 self._refused_in_rush = self._refused_in_rush + 1 if self.recent_refusals() else 1
                 self._refused_at = now
                 return False
             self.admitted += 1
+            self._reserved_at[player_id] = now
         self.remember(player_id)
         return True
 
@@ -80,10 +90,19 @@ class Door:
         if len(self._served_at) > MAX_REMEMBERED:
             self._served_at.popitem(last=False)
 
+    def release(self, player_id: int) -> None:
+        """End a player's reservation, because they are opening their stream."""
+        self._reserved_at.pop(player_id, None)
+
     def recent_refusals(self) -> Refusals | None:
         """Return the refusals of the latest rush, or None if there was none in the last 15 minutes."""
         age_s = self._clock() - self._refused_at
         return Refusals(self._refused_in_rush, age_s) if age_s <= _REPORT_REFUSALS_S else None
+
+    def _has_free_stream(self, now: float) -> bool:
+        while self._reserved_at and now - next(iter(self._reserved_at.values())) >= RESERVE_S:
+            self._reserved_at.popitem(last=False)
+        return len(self._reserved_at) < self._free_streams()
 
 
 class _Pace:

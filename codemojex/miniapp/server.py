@@ -81,7 +81,11 @@ class MiniAppServer:
         self.stats = services.stats
         self.address: tuple[str, int] | None = None
         self.site = site
-        self.door = Door(self._waited_s, lambda player_id: services.hub.has_stream(player_id))
+        self.door = Door(
+            self._waited_s,
+            lambda player_id: services.hub.has_stream(player_id),
+            lambda: services.hub.free_streams,
+        )
         self._loop_delay = LoopDelay()
         self._authenticator = authenticator
         self._router = Router(ROUTES)
@@ -196,6 +200,7 @@ class MiniAppServer:
 
         respond = partial(self._call_with_error_handling, handle, route, launch.person.id, response_language)
         if route.streams:
+            self.door.release(launch.person.id)
             try:
                 response = await respond()
             finally:
@@ -227,7 +232,7 @@ class MiniAppServer:
         if not route.is_entrance:
             self.door.remember(player_id)
         elif not self.door.admit(player_id):
-            raise ApiError("server_full", "this process is too busy for a new player")
+            raise ApiError("server_full", "this process has no time or no event stream for a new player")
 
     def _waited_s(self) -> float:
         """Return the longest wait: for the database, or for the event loop if the CPU is the limit."""

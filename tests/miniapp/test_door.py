@@ -20,12 +20,18 @@ TOO_LONG_S = door.MAX_WAIT_S * 2
 
 
 class Scene:
-    """A door whose clock and waiting time the test sets."""
+    """A door whose clock, waiting time and free streams the test sets."""
 
     def __init__(self) -> None:
         self.now_s, self.waited_s = 0.0, 0.0
         self.streaming: set[int] = set()
-        self.door = Door(lambda: self.waited_s, lambda id: id in self.streaming, lambda: self.now_s)
+        self.free_streams = 5_000
+        self.door = Door(
+            lambda: self.waited_s,
+            lambda id: id in self.streaming,
+            lambda: self.free_streams,
+            lambda: self.now_s,
+        )
         self._ids = count(1_000)
 
     def arrive(self, people: int, within_s: float = 0.0) -> int:
@@ -54,6 +60,18 @@ def test_any_crowd_is_admitted_until_requests_wait_too_long(scene):
     scene.waited_s = TOO_LONG_S
     assert scene.arrive(100, within_s=10) == 0
     assert (scene.door.admitted, scene.door.refused) == (3_000, 100)
+
+
+def test_a_stream_is_reserved_for_each_newcomer_until_they_open_it_or_stay_away(scene):
+    scene.free_streams = 3
+    assert [scene.door.admit(id) for id in (1, 2, 3, 4, 1)] == [True, True, True, False, True]
+
+    scene.door.release(2)  # their stream opens, and is closed again
+    assert scene.arrive(5) == 1
+    scene.now_s = door.RESERVE_S - 1
+    assert scene.arrive(5) == 0
+    scene.now_s = door.RESERVE_S
+    assert scene.arrive(5) == 3
 
 
 def test_a_player_is_a_newcomer_ten_minutes_after_they_were_last_served(scene):
@@ -148,6 +166,27 @@ async def test_a_player_is_served_for_as_long_as_their_stream_is_open(game, api,
         server_door._served_at.clear()
     await until(lambda: api.server.stats.streams == 0)
     await api.ok(ada, "GET", "api/session")
+
+
+async def test_newcomers_wait_for_a_stream_and_leave_the_spare_ones_to_players(game, api, monkeypatch):
+    ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
+    monkeypatch.setattr(door, "MAX_WAIT_S", math.inf)
+    monkeypatch.setattr(door, "RESERVE_S", math.inf)
+    monkeypatch.setattr("codemojex.miniapp.push.hub.SPARE_SHARE", 0.4)
+    api.server.services.hub.capacity = 3
+
+    def stream(person):
+        return api.http.get(f"{api.url}api/events", headers={"Authorization": f"tma {api.init_data(person)}"})
+
+    await api.ok(ada, "GET", "api/session")
+    async with stream(ada):
+        await api.ok(bo, "GET", "api/session")
+        async with stream(bo):
+            assert (await api.request(cy, "GET", "api/session")).error == (503, "server_full")
+            async with stream(ada) as spare:
+                assert spare.status == 200
+        await until(lambda: api.server.stats.streams == 1)
+        await api.ok(cy, "GET", "api/session")
 
 
 async def test_api_requests_measure_the_delay_of_the_event_loop(game, api, monkeypatch):

@@ -14,7 +14,7 @@ from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.game.refusals import GameRefused
 from codemojex.miniapp.errors import ApiError
 from codemojex.miniapp.push import reads
-from codemojex.miniapp.push.limits import MAX_STREAMS_PER_PLAYER, REPLACEABLE_AFTER_S
+from codemojex.miniapp.push.limits import MAX_STREAMS_PER_PLAYER, REPLACEABLE_AFTER_S, SPARE_SHARE
 from codemojex.miniapp.push.reads import Snapshot, Watch
 from codemojex.miniapp.push.stream import Stream
 from codemojex.miniapp.stats import MiniAppStats
@@ -61,6 +61,11 @@ class Hub:
     def waited_s(self) -> float:
         """How long players' own results are waiting to be read; see `Batcher.waited_s`."""
         return self._urgent_reads.waited_s
+
+    @property
+    def free_streams(self) -> int:
+        """How many more streams newcomers may open. It is negative while players are using spare streams."""
+        return self.capacity - int(self.capacity * SPARE_SHARE) - len(self._streams)
 
     def has_stream(self, player_id: int) -> bool:
         """Return whether a player has an open stream."""
