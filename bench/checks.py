@@ -54,12 +54,21 @@ def failures(data: Raw) -> list[str]:
 
 
 def crowd_failures(results: Raw) -> Iterator[str]:
-    """Yield the checks that failed in the crowd benchmark. Falling behind is a result there, not a failure."""
+    """Yield the checks that failed in the crowd benchmark.
+
+    Falling behind is a result there, not a failure. But if a rush in the app is followed to its end, everyone who got a
+    board must finish.
+    """
     for part, by_version in results.items():
         for version, by_database in by_version.items():
             for database, run in ((name, run) for name, runs in by_database.items() for run in runs):
                 problems = [
                     *([f"{run['lost']:,} guesses were lost"] if run["lost"] else []),
+                    *(
+                        [f"{run['gave_up']:,} people gave up after getting a board"]
+                        if run.get("gave_up")
+                        else []
+                    ),
                     *(f"the audit check {name} failed" for name in run["violations"]),
                     *(f"{n:,} requests failed with {cause}" for cause, n in run.get("failures", {}).items()),
                 ]

@@ -34,6 +34,8 @@ class AppVisitors(Visitors):
     Attributes:
         requests: the requests that the pages have sent, by kind.
         unconfirmed: the guesses for which the server has sent no receipt.
+        refused_guesses: how many of those their players gave up on, after a refusal or a timeout.
+        hints, joins: the hints that were given, and the people who joined a contest from its post.
     """
 
     def __init__(
@@ -46,7 +48,7 @@ class AppVisitors(Visitors):
     ) -> None:
         super().__init__(system, options, think_s)
         self.requests: Counter[str] = Counter()
-        self._arrivals = 0
+        self._arrivals = self.refused_guesses = self.hints = self.joins = 0
         self.unconfirmed: set[GuessKey] = set()
         self._http, self._url, self._is_patient = http, system.miniapp_url(), is_patient
 
@@ -65,7 +67,8 @@ class AppVisitors(Visitors):
         page = Page(client, self._tasks.create_task, self.requests, is_patient=self._is_patient)
         try:
             async with self._patience():
-                await page.launch()
+                opened = await page.launch()
+            self.joins += "joined" in opened
             self._got_board(visit)
             if not visit.only_looks:
                 await self._play(visit, page, user.id)
@@ -83,13 +86,18 @@ class AppVisitors(Visitors):
             if visit.takes_hint and number == GUESSES:
                 async with self._patience():
                     await page.command("PUT", f"api/games/{game_id}/hints/1")
+                self.hints += 1
             guess = self._record_guess(player_id, game_id, symbols, GameKind.DAILY)
             self.unconfirmed.add(key := (player_id, game_id, guess.symbols))
-            async with self._patience():
-                await page.submit(symbols)
-                self.unconfirmed.remove(key)
-                page.read_if_late(number)
-                await page.until(scored=number)
+            try:
+                async with self._patience():
+                    await page.submit(symbols)
+                    self.unconfirmed.remove(key)
+                    page.read_if_late(number)
+                    await page.until(scored=number)
+            except (ApiError, TimeoutError):
+                self.refused_guesses += key in self.unconfirmed
+                raise
             self._record_result(guess)
         async with self._patience():
             await page.until(ended=True)

@@ -18,7 +18,7 @@ from bench.records import Raw
 from codemojex.concurrency import runtime
 from codemojex.swarm.options import Shares
 
-CROWD_PARTS = ("tappers", "capacity", "chat", "long", "app", "overload")
+CROWD_PARTS = ("tappers", "capacity", "chat", "long", "app", "followed", "overload")
 """The parts that `make bench` runs. Its other sections measure typed guesses and a quiet bot."""
 
 DEFAULT_PARTS = (*CROWD_PARTS, "typed", "quiet")
@@ -28,7 +28,7 @@ MAX_APP_PEOPLE = 9_500
 """The most people in one rush in the app. Each holds a connection, of which a bot accepts 10,000."""
 
 OVERLOAD_FACTOR = 2.5
-SEARCH_BEFORE = {"long": "chat", "overload": "app"}
+SEARCH_BEFORE = {"long": "chat", "followed": "app", "overload": "app"}
 """The parts whose rate follows from that of a search."""
 
 COMPARED_PARTS = ("capacity", "typed")
@@ -129,6 +129,8 @@ def next_run(plan: Plan, results: Raw, part: str, subject: Subject) -> Rush | St
         return None
     if part == "long":
         return Rush(False, held["rate"] / 2, plan.long_s, Until.EMPTY, plan.think_s)
+    if part == "followed":
+        return Rush(True, held["rate"] / 2, held["seconds"], Until.EMPTY, plan.think_s)
     overload_rate = OVERLOAD_FACTOR * held["rate"]
     seconds = min(held["seconds"], MAX_APP_PEOPLE // overload_rate)
     return Rush(True, overload_rate, seconds, Until.RECOVERED, plan.think_s)

@@ -67,12 +67,14 @@ class Page:
         self._is_buffered, self._is_patient = False, is_patient
         self._response_s = self._responded_at = 0.0
 
-    async def launch(self) -> None:
-        """Load the session and open the daily, as `launch` does."""
+    async def launch(self) -> Raw:
+        """Load the session and open the daily, as `launch` does. Return the server's answer to the latter."""
         await self._retry(lambda: self._request("GET", "api/session"))
-        self.game = (await self._retry(lambda: self._call("POST", "api/daily")))["game"]
+        opened: Raw = await self._retry(lambda: self._call("POST", "api/daily"))
+        self.game = opened["game"]
         self._spawn(self._follow(f"api/events?game={self.game['id']}"))
         self._spawn(self._refresh_session())
+        return opened
 
     async def submit(self, symbols: Sequence[str]) -> None:
         """Send a guess until the server accepts it, as `deliver` does."""

@@ -130,8 +130,20 @@ class _RushRun(BoundedRun[Visitors]):
             "most_playing": crowd.most_playing,
             "normal_after_s": normal_after_s(self._latecomers),
             "failures": dict(crowd.failures),
-            "requests": dict(crowd.requests) if isinstance(crowd, AppVisitors) else {},
+            **(self._app_result(crowd) if isinstance(crowd, AppVisitors) else {}),
         } | result
+
+    def _app_result(self, crowd: AppVisitors) -> Raw:
+        gave_up = sum(visit.board_s is not None and not visit.finished for visit in self._visits)
+        return {
+            "gave_up": gave_up
+            if self._rush.until is Until.EMPTY
+            else None,  # other runs end during the games
+            "refused_guesses": crowd.refused_guesses,
+            "hints": crowd.hints,
+            "joins": crowd.joins,
+            "requests": dict(crowd.requests),
+        }
 
     async def _prepare(self) -> None:
         await asyncio.sleep(0)  # lets `follow` start

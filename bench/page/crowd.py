@@ -31,9 +31,9 @@ _METHOD = f"""
   They read the code from the database, because solving it would take CPU time from the bot.
 - **In chat,** they make {chat.GUESSES} guesses by tapping a key a second. Of ten people, {chat.MIX.count(chat.LINK)} follow the daily's link, and {chat.MIX.count(chat.GREETING)} press Play on the greeting, which opens a first solo game.
   The rest are in groups of {GROUP_SIZE}: {chat.MIX.count(chat.POST)} press Play on the daily post, and {chat.MIX.count(chat.RACE)} race on the shared board. One in {EXTRAS_EVERY} of those who play in private takes a hint, and one in {EXTRAS_EVERY} of the daily's players sets a reminder.
-- **In the Mini App,** they make {app.GUESSES} guesses in the daily, and one in {app.POST_EVERY} comes from a group's post. Hints and reminders come at the end of a visit, which almost nobody reaches in these short runs.
+- **In the Mini App,** they make {app.GUESSES} guesses in the daily, and one in {app.POST_EVERY} comes from a group's post. Hints and reminders come at the end of a visit, which people reach only in the rush that is followed to its end.
   They send the requests, timeouts, retries, long polls and fallback reads of that version's page. They connect over loopback, and do not download the page's files.
-  Each holds one of the bot's connections, so a rush has at most about {measuring.MAX_APP_PEOPLE:,} people. On a fast machine, that limits the search's rate, and shortens the overload.
+  Each holds one of the bot's connections, so a rush has at most about {measuring.MAX_APP_PEOPLE:,} people. On a fast machine, that shortens the overload, and the bot's event streams limit the search's rate.
 - **A search's rush ends once its question is answered,** which is before the last people have finished. A longer rush holds a lower rate, because the bot's backlog has more time to grow.
 - **A result's latency** runs from the tap on ✅, or from sending the guess, until the result is shown. A guess without a result counts with the time that it had waited.
 - **Every run is checked.** At its end, the updates that still wait at Telegram are withdrawn. Any other guess in a chat, and any guess that the app accepted, is lost unless it is scored and delivered. The full audit follows.
@@ -175,6 +175,22 @@ _PARTS: Mapping[str, tuple[str, str, Mapping[str, Column]]] = {
     chat.LINK: ("A rush through the daily's link", _SEARCH_TEXT, _SEARCH),
     chat.GREETING: ("A rush through the greeting", _SEARCH_TEXT, _SEARCH),
     "app": ("A rush in the Mini App", _SEARCH_TEXT, _SEARCH),
+    "followed": (
+        "A rush in the Mini App, to its end",
+        "People arrive for {seconds:g} s, at half of the rate that held, and the run lasts until all have finished. "
+        "It fails if anyone gives up after getting a board. A guess counts as refused if the app never accepted it.",
+        {
+            "People/s": _column("rate", "g"),
+            "Arrived": _column("arrived"),
+            "Finished": _column("finished"),
+            "Gave up": _column("gave_up"),
+            "Hints": _column("hints"),
+            "Joined from a post": _column("joins"),
+            "Refused guesses": _column("refused_guesses"),
+            "Lost guesses": _column("lost"),
+            **_RESULT,
+        },
+    ),
     "overload": (
         "More people than the Mini App can hold",
         f"People arrive at {measuring.OVERLOAD_FACTOR:g} times the rate that held, and the run continues for up to "

@@ -133,6 +133,22 @@ def test_a_lost_guess_fails_make_bench_and_is_on_the_page(monkeypatch):
     assert "2 guesses were lost" in crowd_page.section(results)
 
 
+def test_the_apps_rush_is_followed_to_its_end_at_half_the_rate_and_nobody_may_give_up(monkeypatch):
+    monkeypatch.setattr(measuring, "measure_once", fake_run)
+    plan, subject = measuring.Plan(), Subject(CURRENT, SQLITE)
+    results = measuring.measure(plan, {}, ["app"], [CURRENT], [SQLITE])
+    held, _ = search.bounds(results["app"][CURRENT][SQLITE])
+
+    rush = measuring.next_run(plan, results, "followed", subject)
+    assert rush == Rush(True, held["rate"] / 2, plan.rush_s, Until.EMPTY)
+
+    measuring.runs_of(results, "followed", subject).append(
+        fake_run("followed", rush, subject) | {"gave_up": 3}
+    )
+    [failure] = checks.section_failures("crowd", results)
+    assert "3 people gave up" in failure
+
+
 def test_service_is_normal_from_the_first_of_three_prompt_boards_without_a_refusal():
     prompt, slow, refused = Visit(0, board_s=0.1), Visit(0, board_s=3), Visit(0, board_s=1, refused=True)
 
@@ -194,6 +210,17 @@ async def test_everyone_in_a_small_rush_wins_and_shares(in_app, guesses):
 
     assert [result[name] for name in ("arrived", "boards", "finished")] == [5, 5, 5]
     assert [result[name] for name in ("sent", "answered", "lost", "violations")] == [guesses, guesses, 0, []]
+    if in_app:
+        assert [result[name] for name in ("gave_up", "refused_guesses", "hints", "joins")] == [0, 0, 2, 1]
+
+
+async def test_a_guess_that_the_app_refuses_is_not_lost_but_its_player_gives_up(monkeypatch):
+    submit = page.Page.submit
+    monkeypatch.setattr(page.Page, "submit", lambda self, symbols: submit(self, symbols[1:]))
+
+    result = await Rush(True, rate=1, seconds=1, think_s=0).measure(Subject(CURRENT, SQLITE))
+
+    assert [result[name] for name in ("sent", "refused_guesses", "lost", "gave_up")] == [1, 1, 0, 1]
 
 
 async def test_a_submitted_guess_that_the_bot_never_admits_is_lost(monkeypatch):

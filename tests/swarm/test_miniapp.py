@@ -24,6 +24,7 @@ from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.report import MiniAppActivity
 from codemojex.swarm.running import swarm
 from tests.support.commands import run_codemojex
+from tests.support.waiting import until
 from tests.swarm.fakes import GOOD, RecordingDisplay
 
 SOLO = Shares(1, 0, 0)
@@ -139,3 +140,21 @@ async def test_every_guess_is_pushed_once_and_no_chat_message_is_sent():
     app = report.miniapp
     assert (app.connected, app.doubled, app.chat_messages, report.lost) == (4, 0, 0, 0)
     assert all(report.latencies[step] for step in ("answer", "sent to receipt", "scored to told"))
+
+
+@pytest.mark.game(miniapp=True)
+async def test_a_guess_that_the_api_refuses_is_recorded_as_refused(game, monkeypatch):
+    ada = await game.person("Ada")
+    client = (await ada.open_app()).client
+    players = AppPlayers(lambda: (ada.id, client), SwarmOptions(miniapp=True, shares=SOLO, players=1, rate=1))
+    following = asyncio.create_task(players.follow())
+    try:
+        await players.ramp_up()
+        monkeypatch.setattr(Solver, "choose", lambda _: ("🍎",))
+        players.guess(time.time())
+        await until(lambda: players.failures)
+    finally:
+        following.cancel()
+        await asyncio.gather(following, return_exceptions=True)
+
+    assert players.refused == list(players.guesses.values())

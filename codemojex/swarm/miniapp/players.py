@@ -79,6 +79,7 @@ class AppPlayers(Crowd):
         delayed: the number of guesses that were due while no player was free. The wait counts toward their latency.
         endings: the games that ended since the ramp-up, by reason.
         reviews: the number of reviews requested since the ramp-up.
+        refused: the guesses that the API answered with an error. They also count as failures.
         failures: the requests that were refused or timed out, by cause.
         timings: the durations in seconds of other steps since the ramp-up, by step.
     """
@@ -92,6 +93,7 @@ class AppPlayers(Crowd):
         super().__init__()
         self.connected = self.delayed = self.reviews = 0
         self.endings: Counter[str] = Counter()
+        self.refused: list[Guess] = []
         self.failures: Counter[str] = Counter()
         self.timings: defaultdict[str, list[float]] = defaultdict(list)
         self._open_app = open_app
@@ -169,7 +171,11 @@ class AppPlayers(Crowd):
     async def _submit(self, player: _Player, board: _Board, guess: Guess) -> None:
         self._record_timing("due to sent", guess.sent_at)
         with self._count_failures():
-            await player.client.guess(board.game_id, board.symbols)
+            try:
+                await player.client.guess(board.game_id, board.symbols)
+            except ApiError:
+                self.refused.append(guess)
+                raise
             self._record_timing("sent to receipt", guess.sent_at)
 
     async def _run_player(self, player: _Player) -> None:

@@ -96,7 +96,8 @@ class AppRun(Run[AppPlayers]):
         return await monitor.app_guess_times(self._crowd.guesses)
 
     async def _refused(self, monitor: Monitor) -> int:
-        return 0  # these players send only valid guesses, so a refusal is a failure
+        # A guess whose request timed out on the server may have been admitted nevertheless.
+        return sum(guess.answered_at is None for guess in self._crowd.refused)
 
     async def _report(self, seconds: float, cpu_s_before: dict[str, float]) -> Report:
         crowd, system = self._crowd, self._system
