@@ -146,7 +146,9 @@ async def test_every_guess_is_pushed_once_and_no_chat_message_is_sent():
 async def test_a_guess_that_the_api_refuses_is_recorded_as_refused(game, monkeypatch):
     ada = await game.person("Ada")
     client = (await ada.open_app()).client
-    players = AppPlayers(lambda: (ada.id, client), SwarmOptions(miniapp=True, shares=SOLO, players=1, rate=1))
+    players = AppPlayers(
+        lambda: (ada.id, client), SwarmOptions(miniapp=True, shares=SOLO, players=1, rate=0.5)
+    )
     following = asyncio.create_task(players.follow())
     try:
         await players.ramp_up()
