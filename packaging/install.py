@@ -30,7 +30,6 @@ OPTIONAL = {
     "aiogram": "the tests that need it are skipped",
     "gevent": "the tests that need it are skipped",
     "lupa": "fakeredis cannot be the queue server",
-    "orjson": "the game uses Python's slower JSON module",
     "pillow": "results are shared as text",
     "uvloop": "the game uses Python's slower event loop",
 }

@@ -14,8 +14,7 @@ from pathlib import Path
 from aiohttp import web
 
 from codemojex.config.locales import LANGUAGES
-from codemojex.fast_json import dumps
-from codemojex.miniapp.responses import DEFAULT_HEADERS
+from codemojex.miniapp.responses import DEFAULT_HEADERS, dumps
 from codemojex.texts.miniapp import Strings, export_strings
 
 # Only these file types are served. The system's MIME table varies between machines, and with nosniff, browsers reject a

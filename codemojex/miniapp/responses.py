@@ -5,8 +5,7 @@ from __future__ import annotations
 from types import MappingProxyType
 
 from aiohttp import web
-
-from codemojex.fast_json import dumps
+from pydantic_core import to_json
 
 DEFAULT_HEADERS = MappingProxyType(
     {
@@ -17,6 +16,11 @@ DEFAULT_HEADERS = MappingProxyType(
     }
 )
 """The default headers. Static files override Cache-Control, and the page also overrides Content-Security-Policy."""
+
+
+def dumps(value: object) -> bytes:
+    """Encode a value for the page. Times are in ISO 8601, and NaN, which a browser cannot parse, becomes null."""
+    return to_json(value, inf_nan_mode="null")
 
 
 def json_response(value: object, status: int = 200) -> web.Response:

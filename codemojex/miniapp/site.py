@@ -9,8 +9,8 @@ import re
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
-from codemojex.fast_json import dumps
 from codemojex.miniapp.assets import Assets, File, load_assets
+from codemojex.miniapp.responses import dumps
 
 STATIC_DIR = Path(__file__).with_name("static")
 

@@ -22,11 +22,11 @@ from typing import Any
 from urllib.parse import quote, urlsplit
 
 import aiohttp
+from pydantic_core import from_json, to_json
 from telegram._utils.types import ODVInput
 from telegram.error import InvalidToken, NetworkError, RetryAfter, TelegramError, TimedOut
 from telegram.request import BaseRequest, RequestData
 
-from codemojex import fast_json
 from codemojex.concurrency.retry import Retry
 from codemojex.config.proxy import Proxy
 from codemojex.net import tls
@@ -273,8 +273,9 @@ class AiohttpRequest(BaseRequest):
 
 def _parse_json(payload: bytes) -> Any:
     try:
-        return fast_json.loads(payload)
-    except ValueError:  # retry leniently, because a UTF-8 sequence may be truncated
+        return from_json(payload)
+    except ValueError:
+        # One text with a truncated UTF-8 sequence or a lone surrogate must not block a whole batch of updates.
         return json.loads(payload.decode(errors="replace"))
 
 
@@ -377,7 +378,7 @@ def _encode_body(data: RequestData | None) -> tuple[bytes | aiohttp.FormData | N
     if data is None:
         return None, {}
     if not data.contains_files:
-        return fast_json.dumps(data.json_parameters), _JSON_HEADERS
+        return to_json(data.json_parameters), _JSON_HEADERS
     form = aiohttp.FormData(default_to_multipart=True)
     for name, value in data.json_parameters.items():
         form.add_field(name, value)

@@ -7,10 +7,12 @@ separately, which takes longer than running the statement.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
+from types import NoneType
 from typing import Any, TypeVar
 
+from pydantic_core import to_json
 from sqlalchemy import (
     Boolean,
     Column,
@@ -31,8 +33,6 @@ from sqlalchemy.ext.compiler import compiles
 from sqlalchemy.sql.functions import FunctionElement
 from sqlalchemy.sql.operators import OperatorType
 from sqlalchemy.types import TypeDecorator, TypeEngine
-
-from codemojex import fast_json
 
 
 def in_list(column: ColumnElement[Any], name: str) -> ColumnElement[bool]:
@@ -70,7 +70,7 @@ class _ValueList(TypeDecorator[Collection[Any]]):
 
     def process_bind_param(self, value: Collection[Any] | None, dialect: Dialect) -> Any:
         members = list(value or ())
-        return fast_json.dumps(members).decode() if dialect.name == "sqlite" else members
+        return to_json(members).decode() if dialect.name == "sqlite" else members
 
 
 class _Pairs(TypeDecorator[Collection[tuple[int, int]]]):
@@ -84,7 +84,7 @@ class _Pairs(TypeDecorator[Collection[tuple[int, int]]]):
 
     def process_bind_param(self, value: Collection[tuple[int, int]] | None, dialect: Dialect) -> Any:
         pairs = list(value or ())
-        return fast_json.dumps(pairs).decode() if dialect.name == "sqlite" else pairs
+        return to_json(pairs).decode() if dialect.name == "sqlite" else pairs
 
 
 class _Membership(FunctionElement[bool]):
@@ -187,38 +187,38 @@ class _Rows(TypeDecorator[Collection[Row]]):
 
     def __init__(self, names: tuple[str, ...]) -> None:
         super().__init__()
-        self.names = tuple(map(str, names))  # orjson rejects the str subclass of column names
+        self.names = names
 
     def process_bind_param(self, value: Collection[Row] | None, dialect: Dialect) -> str:
+        format_time = _to_sqlite_time if dialect.name == "sqlite" else _to_utc
+        rows = [
+            [cell if isinstance(cell := row[name], _SCALARS) else format_time(cell) for name in self.names]
+            for row in value or ()
+        ]
         if dialect.name == "sqlite":
-            return _dump_for_sqlite([[row[name] for name in self.names] for row in value or ()])
-        return _dump_for_postgres([{name: row[name] for name in self.names} for row in value or ()])
+            return to_json(rows).decode()
+        return to_json([dict(zip(self.names, row, strict=True)) for row in rows]).decode()
+
+
+_SCALARS = (int, str, NoneType, float)
 
 
 def _to_utc(value: object) -> datetime:
-    """Convert a datetime to UTC. No other non-JSON type is supported.
+    """Convert a datetime to UTC.
 
     Raises:
         TypeError, ValueError: the value is not a datetime, or is naive.
     """
     if not isinstance(value, datetime):
-        raise TypeError(f"a row value must be JSON-serializable or a datetime, not {type(value).__name__}")
+        raise TypeError(f"a row value must be a number, a string or a datetime, not {type(value).__name__}")
     if value.tzinfo is None:
         raise ValueError("a datetime must have a time zone, as datetime.now(UTC) does")
     return value.astimezone(UTC)
 
 
-def _dump_for_sqlite(rows: Any) -> str:
-    """Serialize rows, with datetimes in the format that `UtcDateTime` stores."""
-    return _dump_json(rows, lambda value: _to_utc(value).replace(tzinfo=None).isoformat(" ", "microseconds"))
-
-
-def _dump_for_postgres(rows: Any) -> str:
-    return _dump_json(rows, lambda value: _to_utc(value).isoformat())
-
-
-def _dump_json(rows: Any, default: Callable[[Any], str]) -> str:
-    return fast_json.dumps(rows, default).decode()
+def _to_sqlite_time(value: object) -> str:
+    """Format a datetime as `UtcDateTime` stores it."""
+    return _to_utc(value).replace(tzinfo=None).isoformat(" ", "microseconds")
 
 
 def upsert(dialect: str, table: Table) -> Any:

@@ -11,7 +11,6 @@ from urllib.parse import parse_qs
 
 import aiohttp
 
-from codemojex.fast_json import dumps
 from codemojex.game.refusals import GameRefused
 from codemojex.local.miniapp_client import MiniAppClient, Response, open_http
 from codemojex.local.telegram import Person
@@ -19,6 +18,7 @@ from codemojex.miniapp import serializers
 from codemojex.miniapp.auth import Authenticator
 from codemojex.miniapp.errors import ApiError
 from codemojex.miniapp.push import reads
+from codemojex.miniapp.responses import dumps
 from codemojex.miniapp.server import MiniAppServer
 from codemojex.play.actions.types import language_for
 from codemojex.testing.api_leaks import ApiLeakScan

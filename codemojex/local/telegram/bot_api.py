@@ -18,8 +18,8 @@ from urllib.parse import parse_qsl
 
 from aiohttp import web
 from aiohttp.web_request import BaseRequest
+from pydantic_core import from_json, to_json
 
-from codemojex import fast_json
 from codemojex.local.telegram import (
     account_methods,
     chat_methods,
@@ -327,10 +327,10 @@ class BotApi:
 
 
 def _to_json(value: Any) -> bytes:
-    """Serialize to JSON. Falls back to `json` for what `fast_json` rejects, like lone surrogates and huge integers."""
+    """Serialize to JSON. A lone surrogate, which UTF-8 cannot hold, is escaped."""
     try:
-        return fast_json.dumps(value)
-    except TypeError:
+        return to_json(value)
+    except ValueError:
         return json.dumps(value).encode()
 
 
@@ -385,7 +385,7 @@ def _parse_upload(value: web.FileField | bytearray | bytes) -> Upload:
 
 def _parse_json_object(body: bytes) -> Raw:
     try:
-        payload = fast_json.loads(body or b"{}")
+        payload = from_json(body or b"{}", allow_inf_nan=False)
     except ValueError:
         payload = None
     if not isinstance(payload, dict):

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from codemojex import fast_json
+from pydantic_core import from_json
+
 from codemojex.local.telegram.refusals import Refusal, bad_request
 
 Reader = Callable[[str, Any], Any]
@@ -54,7 +55,7 @@ def json_value(name: str, value: Any) -> Any:
     if not isinstance(value, str):
         return value
     try:
-        return fast_json.loads(value)
+        return from_json(value.encode(), allow_inf_nan=False)
     except ValueError:
         raise bad_request(f"can't parse {name.replace('_', ' ')} JSON object") from None
 

@@ -12,14 +12,13 @@ import time
 
 from aiohttp import web
 
-from codemojex.fast_json import dumps
 from codemojex.game.refusals import GameRefused
 from codemojex.miniapp import serializers
 from codemojex.miniapp.call import Call
 from codemojex.miniapp.errors import ApiError, error_object
 from codemojex.miniapp.push.reads import Watch
 from codemojex.miniapp.push.stream import Stream
-from codemojex.miniapp.responses import DEFAULT_HEADERS
+from codemojex.miniapp.responses import DEFAULT_HEADERS, dumps
 from codemojex.play.actions.types import RateLimitKind
 from codemojex.store.errors import StoreDown
 
