@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import functools
 import os
 import queue
-import re
 import shlex
 import shutil
 import subprocess
@@ -17,11 +15,9 @@ import threading
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass
-from enum import Enum
 from importlib.util import find_spec
 from pathlib import Path
 from typing import IO, cast
-from urllib.parse import unquote, urlsplit
 
 from ..errors import NoServer
 
@@ -196,60 +192,3 @@ def spawn(program: Sequence[str], *, folder: Path, log: int, pass_fds: tuple[int
     started = Future[Child]()
     _spawn_requests(os.getpid()).put((start, started))
     return started.result()
-
-
-class ServerStatus(Enum):
-    """The result of a ping."""
-
-    READY = "answers"
-    LOADING = "is loading its data"
-    SILENT = "does not answer"
-
-
-async def ping(url: str, within_s: float = 1.0) -> ServerStatus:
-    """Ping the server at ``url``, which is ``unix://path`` or ``redis://host:port``, and return its status."""
-    reply = await _query_line(url, b"PING", within_s)
-    if reply.startswith(b"+PONG"):
-        return ServerStatus.READY
-    return ServerStatus.LOADING if reply.startswith(b"-LOADING") else ServerStatus.SILENT
-
-
-async def wait_for_disconnect(url: str) -> None:
-    """Hold an idle connection to the server at ``url`` until the server closes it. Return at once if it is refused."""
-    with contextlib.suppress(OSError):
-        reader, writer = await _connect(url)
-        with contextlib.closing(writer):
-            await reader.read()
-
-
-async def server_version(url: str, within_s: float = 1.0) -> tuple[int, int] | None:
-    """Return the Redis version that the server reports (7.2 for Valkey), or None."""
-    text = await _query_line(url, b"INFO", within_s, marker=b"redis_version:")
-    version = re.search(rb"redis_version:(\d+)\.(\d+)", text)
-    return (int(version[1]), int(version[2])) if version else None
-
-
-async def _query_line(url: str, command: bytes, within_s: float, marker: bytes = b"") -> bytes:
-    """Return the reply up to the first line break after ``marker``, or empty bytes if there is none."""
-    received = b""
-    with contextlib.suppress(OSError):  # includes a refused connection, a missing socket and TimeoutError
-        async with asyncio.timeout(within_s):
-            reader, writer = await _connect(url)
-            try:
-                writer.write(b"*1\r\n$%d\r\n%s\r\n" % (len(command), command))
-                while b"\r\n" not in received.partition(marker)[2] if marker else b"\r\n" not in received:
-                    if not (data := await reader.read(4096)):
-                        break
-                    received += data
-            finally:
-                writer.close()
-                with contextlib.suppress(OSError):
-                    await writer.wait_closed()
-    return received
-
-
-async def _connect(url: str) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-    address = urlsplit(url)
-    if address.scheme == "unix":
-        return await asyncio.open_unix_connection(unquote(address.path))
-    return await asyncio.open_connection(address.hostname, address.port)

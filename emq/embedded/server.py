@@ -12,18 +12,8 @@ from pathlib import Path
 
 from ..errors import NoServer
 from .folder import OWNER_LOCK, SERVER_LOCK, ServerFolder, release_lock
-from .programs import (
-    Child,
-    Program,
-    ServerStatus,
-    fake_argv,
-    find_programs,
-    ping,
-    repair_command,
-    server_version,
-    spawn,
-    wait_for_disconnect,
-)
+from .probes import ServerStatus, ping, server_version, wait_for_disconnect
+from .programs import Child, Program, fake_argv, find_programs, repair_command, spawn
 
 DEFAULT_HZ = 10
 START_TIMEOUT_S = 15.0

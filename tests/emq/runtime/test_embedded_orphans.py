@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from emq.embedded.programs import ServerStatus, ping
+from emq.embedded.probes import ServerStatus, ping
 from emq.embedded.server import EmbeddedServer
 
 pytestmark = pytest.mark.slow
