@@ -151,6 +151,7 @@ def _load(path: str, role: str) -> Any:
     if sys.path[:1] != [os.getcwd()]:
         sys.path.insert(0, os.getcwd())
     try:
+        # `pkgutil.resolve_name` would refuse a file such as my-tasks.py, whose name is not an identifier.
         target = importlib.import_module(module)
     except Exception as error:
         if isinstance(error, ModuleNotFoundError) and f"{module}.".startswith(f"{error.name}."):

@@ -369,6 +369,12 @@ async def test_the_handler_can_be_one_task_or_several(
     assert capsys.readouterr().out == "hello Ada\n"
 
 
+@pytest.mark.parametrize("module", ["my-tasks", "01_tasks"])
+def test_the_name_of_the_handlers_module_need_not_be_an_identifier(here: Path, module: str) -> None:
+    (here / f"{module}.py").write_text("async def send(job): ...")
+    assert load_handler(f"{module}:send").__module__ == module
+
+
 @pytest.mark.parametrize(
     ("handler", "message"),
     [
