@@ -11,6 +11,7 @@ ARGV   1 id         string
        3 remember   int     ms that the id of a cancelled job stays taken; '' to remove the job instead
        4 task       string  the task that the job must call, or '' for any job
        5 database   int     the number of the caller's database, with which events are marked
+       6 expected   string  the state that the job must be in, as emq.State names it, or '' for any state
 BUILT  job:<id>     hash    its ancestors and descendants
        job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for
@@ -44,18 +45,20 @@ REPLY  1                    removed or cancelled
        2                    cancelled, and flow:cancels has work left
        0                    no row, or the job has completed and cannot be cancelled
        -1                   `task` has no job with this id
-       EMQSTATE             the job is dead and cannot be cancelled
+       EMQSTATE             the job is not in the expected state, or is dead and cannot be cancelled
        EMQLOCK              an EchoMQ worker holds its lock
 FULL   runs: it serves existing work
 ]]
 local row, base = KEYS[1], KEYS[2]
 local id, dedup, remember, task, database = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
+local expected = ARGV[6]
 
 -- include: number
 -- include: withdraw
 -- include: flow
 -- include: cancel
 -- include: find_job
+-- include: state_of
 
 if task ~= '' and not find_job(base, id, task) then
   return -1
@@ -63,6 +66,13 @@ end
 local job, cancelling = read_job(base, id), remember ~= ''
 if redis.call('EXISTS', row) == 0 or (cancelling and job.state == 'completed') then
   return 0
+end
+if expected ~= '' then
+  local state = state_of(base, id, job.state, job.group)
+  state = state == 'lane' and 'pending' or state
+  if state ~= expected then
+    return redis.error_reply('EMQSTATE the job was ' .. expected .. ', but is now ' .. state .. ', so it was left as it is')
+  end
 end
 if cancelling and job.state == 'dead' then
   return redis.error_reply('EMQSTATE the job is a dead letter, so there is nothing to cancel')

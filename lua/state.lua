@@ -29,34 +29,11 @@ local row, base = KEYS[1], KEYS[2]
 local id, task = ARGV[1], ARGV[2]
 
 -- include: find_job
+-- include: state_of
 
 local state, group
 id, row, state, group = find_job(base, id, task)
 if not id then
   return 'absent'
 end
-if state == 'completed' then
-  return 'completed'
-end
-if state == 'cancelled' then
-  return 'cancelled'
-end
-if redis.call('ZSCORE', base .. 'pending', id) then
-  return 'pending'
-end
-if group and redis.call('ZSCORE', base .. 'g:' .. group .. ':pending', id) then
-  return 'lane'
-end
-if redis.call('ZSCORE', base .. 'active', id) then
-  return 'active'
-end
-if redis.call('ZSCORE', base .. 'schedule', id) then
-  return 'scheduled'
-end
-if redis.call('ZSCORE', base .. 'dead', id) then
-  return 'dead'
-end
-if state == 'awaiting_children' then
-  return 'awaiting_children'
-end
-return 'unknown'
+return state_of(base, id, state, group)

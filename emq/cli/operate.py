@@ -22,7 +22,7 @@ from ..queue.dead_letters import DeadLetters
 from ..queue.declarations import tasks_of_lanes
 from ..queue.flow_children import dead_children
 from ..queue.lanes import Lanes
-from ..queue.search import Search, Selection
+from ..queue.search import Search, Selection, extract_job_id
 from ..queue.views import State
 from ..results import Refused, Requeued
 from .shell import (
@@ -35,7 +35,6 @@ from .shell import (
     Yes,
     confirm,
     echo,
-    extract_job_id,
     on,
     parse_lane,
     print_result,

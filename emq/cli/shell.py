@@ -24,7 +24,7 @@ from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..connection.urls import DEFAULT_URL as DEFAULT_URL
 from ..connection.urls import parse_url
 from ..errors import EmqError
-from ..ids import gate, group, is_valid
+from ..ids import gate, group
 from ..queue.batches import Progress
 from ..queue.connector import Connector
 from ..queue.search import Selection
@@ -94,12 +94,6 @@ def _parse_task(name: str) -> Selection:
 Task = Annotated[
     Selection | None, typer.Option(parser=_parse_task, metavar="NAME", help="Only the jobs of this task.")
 ]
-
-
-def extract_job_id(text: str) -> str:
-    """Return the job id within a longer id, such as ``mail-JOB0KHTOWnGLuA-x7``. Return any other text unchanged."""
-    job_ids = [part for part in text.split("-") if is_valid(part, "JOB")]
-    return job_ids[0] if len(job_ids) == 1 else text
 
 
 Yes = Annotated[bool, typer.Option("--yes", "-y", help="Skip the confirmation prompt.")]

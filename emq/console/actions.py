@@ -3,24 +3,28 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Sequence
+from collections.abc import Sequence, Set
 
 from ..errors import Gone, WrongState
 from ..monitoring.display import format_count, lane_name, text
-from ..monitoring.fleet import describe_extra_run
+from ..monitoring.fleet import CANCELLED_RUN_NOTE, describe_extra_run
 from ..monitoring.work_names import work_name
 from ..queue import task_jobs
 from ..queue.flow_children import dead_children
 from ..queue.jobs import Queue
-from ..queue.search import Search, Selection
+from ..queue.search import Search, Selection, extract_job_id
+from ..queue.views import State
 from ..results import Requeued
 from ..support.digits import read_number
+from .counted import CountedJobs
 from .forms import unquote
-from .routing import Request
+from .routing import Failed, Request
+
+_OUTDATED_MESSAGE = "Nothing was changed, because that page was out of date. Check this one, and try again."
 
 
-async def run_action(queue: Queue, tab: str, request: Request) -> str:
-    """Perform a button's action and return a message with the result."""
+async def run_action(queue: Queue, tab: str, request: Request, counted: CountedJobs) -> str:
+    """Perform a button's action on what its page showed, and return a message with the result."""
     action, ids, admin = request.one("do"), (request.form or {}).get("id", ()), queue.admin
     match tab, action:
         case "", "pause":
@@ -39,44 +43,54 @@ async def run_action(queue: Queue, tab: str, request: Request) -> str:
             name = unquote(request.one("quoted_name").encode())
             if id := await queue.repeats.run(name):
                 return await describe_extra_run(queue, name, id)
-            return f"Nothing was enqueued: {text(name)} must not overlap, and its previous job is unfinished."
+            return Failed(
+                f"Nothing was enqueued: {text(name)} must not overlap, and its previous job is unfinished."
+            )
         case "repeats", "cancel":
             name = unquote(request.one("quoted_name").encode()) or request.one("name")
             if await queue.repeats.cancel(name):
                 return f"Cancelled the repeat {text(name)}."
-            return f"There is no repeat {text(name)}."
+            return Failed(f"There is no repeat {text(name)}.")
         case "dead", "requeue-all":
             return await _requeue(queue, None)
         case "dead", "requeue-group" if request.one("task"):
             task, kind = (unquote(request.one(field).encode()) for field in ("task", "error"))
             return await _requeue(queue, Selection(task, kind, read_number(request.one("until"))))
         case "dead", _ if not ids:
-            return "No jobs were selected."
+            return Failed("No jobs were selected.")
         case "dead", "requeue":
             return _requeue_summary(await queue.dead_letters.requeue_many(ids))
         case "dead", "remove":
             return await _remove_dead_letters(queue, ids)
         case "pending" | "scheduled", "retry-task" | "remove-task":
-            return await _run_task_action(queue, action, request)
+            return await _run_task_action(queue, action, request, counted.recall(request.one("counted")))
         case "job", _:
-            return await _run_job_action(queue, request.query.get("id", ""), action)
-    return "Unknown action."
+            return await _run_job_action(
+                queue, extract_job_id(request.query.get("id", "")), action, request.one("state")
+            )
+    return Failed("Unknown action.")
 
 
-async def _run_task_action(queue: Queue, action: str, request: Request) -> str:
-    task, newest_id = unquote(request.one("task").encode()), request.one("newest")
+async def _run_task_action(queue: Queue, action: str, request: Request, counted: Set[str] | None) -> str:
+    if counted is None:
+        return Failed(_OUTDATED_MESSAGE)
+    task = unquote(request.one("task").encode())
     jobs = await task_jobs.find(queue, task)
     ids = jobs.retrying if action == "retry-task" else jobs.removable(delayed=bool(request.one("delayed")))
-    ids = [id for id in ids if id <= newest_id]  # newer jobs were not counted
+    ids = [id for id in ids if id in counted]
     label = text(work_name(queue.name, task))
     if action == "retry-task":
-        return f"Retrying {format_count(await task_jobs.retry_now(queue, ids), 'job')} of {label} now."
-    count, running_count = await task_jobs.remove(queue, ids)
-    kept = f" Kept {running_count:,} that had started." if running_count else ""
-    return f"Removed {format_count(count, 'job')} of {label}.{kept}"
+        count = await task_jobs.retry_now(queue, ids)
+        message = f"Retrying {format_count(count, 'job')} of {label} now."
+    else:
+        count, _ = await task_jobs.remove(queue, ids)
+        message = f"Removed {format_count(count, 'job')} of {label}."
+    if count < len(counted):
+        return Failed(f"{message} Skipped {len(counted) - count:,} that had started or changed state.")
+    return message
 
 
-async def _run_job_action(queue: Queue, id: str, action: str) -> str:
+async def _run_job_action(queue: Queue, id: str, action: str, shown_state: str) -> str:
     match action:
         case "requeue":
             await queue.dead_letters.requeue(id)
@@ -84,13 +98,19 @@ async def _run_job_action(queue: Queue, id: str, action: str) -> str:
                 async for name, child in children:
                     return f"Requeued the job. It waits for its dead child {child} in {name}."
             return "Requeued the job."
+        case "remove" | "cancel" if shown_state not in list(State):
+            return Failed(_OUTDATED_MESSAGE)
         case "remove":
-            await queue.admin.remove(id)
+            await queue.admin._remove(id, expected=shown_state)
             return "Removed the job."
         case "cancel":
-            await queue.cancel(id)
-            return "Cancelled the job."
-    return "Unknown action."
+            await queue._cancel(id, expected=shown_state)
+            return (
+                f"Cancelled the job. {CANCELLED_RUN_NOTE}"
+                if shown_state == State.ACTIVE
+                else "Cancelled the job."
+            )
+    return Failed("Unknown action.")
 
 
 async def _requeue(queue: Queue, selection: Selection | None) -> str:
@@ -105,8 +125,10 @@ def _requeue_summary(outcomes: Sequence[object], scope: str = "") -> str:
     skipped = [str(outcome) for outcome in outcomes if outcome is not Requeued.REQUEUED]
     message = f"Requeued {format_count(len(outcomes) - len(skipped), 'job')}{scope}."
     if skipped:
-        message += f" Skipped {len(skipped):,}: {', '.join(sorted(set(skipped)))}."
-    return message
+        return Failed(f"{message} Skipped {len(skipped):,}: {', '.join(sorted(set(skipped)))}.")
+    return (
+        message if outcomes else Failed(f"{message} Those that were shown are no longer in the dead letters.")
+    )
 
 
 async def _remove_dead_letters(queue: Queue, ids: Sequence[str]) -> str:
@@ -117,5 +139,6 @@ async def _remove_dead_letters(queue: Queue, ids: Sequence[str]) -> str:
             removed_count += 1
     message = f"Removed {format_count(removed_count, 'job')}."
     if removed_count < len(ids):
-        message += f" Skipped {format_count(len(ids) - removed_count, 'job')} no longer in the dead letters."
+        skipped = format_count(len(ids) - removed_count, "job")
+        return Failed(f"{message} Skipped {skipped} no longer in the dead letters.")
     return message

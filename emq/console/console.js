@@ -1,35 +1,124 @@
-// Progressive enhancement: keeps `data-live` elements up to date and implements "Select all". Pages work without it.
+// Progressive enhancement: keeps a page up to date, and says so only while it is. Pages work without it.
 
-const pulse = document.getElementById("pulse");
+import { guardClicks } from "./clicks.js";
+import { patch } from "./patch.js";
+
+const REFRESH_MS = 4_000;
+const STALE_MS = 10_000;
+const GIVE_UP_MS = 20_000;
+const MAX_SELECTED = 300; // their IDs must fit in a header
+
 const main = document.querySelector("main");
-let stream;
+const pulse = document.getElementById("pulse");
+const stale = document.getElementById("stale");
 
-function setStatus(state, title) {
-  pulse.dataset.state = state;
-  pulse.title = title;
+let updatedAt = Date.now();
+let askedAt = Date.now();
+let request = null;
+let failure = "";
+let isCompleting = false;
+
+/** Fetch this page again, and return its `main`. Throw an error whose message tells the user why that failed. */
+async function fetchMain(url, options) {
+  let response;
+  let page;
+  try {
+    response = await fetch(url, options);
+    page = new DOMParser().parseFromString(await response.text(), "text/html");
+  } catch {
+    throw new Error("The console does not answer.");
+  }
+  if (response.status === 401) throw new Error("Your login has expired. Reload the page to log in.");
+  const fresh = page.querySelector("main[data-status]");
+  // An outage leaves the old page in place, so that what the user has typed or selected outlasts it.
+  if (!fresh || (response.status >= 500 && Number(main.dataset.status) < 500)) {
+    const reasons = [...(fresh?.querySelectorAll("h1, .note") ?? [])].map((each) => each.textContent);
+    throw new Error(reasons.join(": ") || `The console answered with status ${response.status}.`);
+  }
+  return fresh;
 }
 
-function listen() {
-  stream = new EventSource(location.href);
-  stream.onerror = () => setStatus("lost", "The console is unreachable; this page is out of date");
-  stream.onmessage = ({ data }) => {
-    const page = JSON.parse(data);
-    if (page.status !== Number(main.dataset.status)) return location.reload();
-    setStatus("live", "This page is live");
-    for (const part of new DOMParser().parseFromString(page.body, "text/html").querySelectorAll("[data-live]")) {
-      const old = document.getElementById(part.id);
-      if (old && !old.isEqualNode(part) && !old.matches(":focus-within, :active, :has(:checked, [open])")) old.replaceWith(part);
+async function refresh() {
+  const selected = [...main.querySelectorAll("input[name=id]:checked")].map((box) => box.value);
+  const headers = { "Emq-Refresh": selected.slice(0, MAX_SELECTED).join(" ") };
+  askedAt = Date.now();
+  request = new AbortController();
+  try {
+    const fresh = await fetchMain(location.href, { headers, signal: request.signal });
+    guardClicks(() => patch(main, fresh));
+    updatedAt = Date.now();
+    failure = "";
+    updateSelectAll();
+    complete();
+  } catch (error) {
+    failure = error.message;
+  }
+  request = null;
+  showStatus();
+}
+
+/** Fetch the costly parts that the page was sent without. Refreshing goes on meanwhile. */
+async function complete() {
+  const parts = [...main.querySelectorAll("[data-pending]")];
+  if (!parts.length || isCompleting) return;
+  const url = new URL(location.href);
+  url.searchParams.set("wait", "1");
+  isCompleting = true;
+  const answer = await fetchMain(url).catch((error) => error);
+  guardClicks(() => {
+    for (const part of parts) {
+      const fresh = answer.querySelector?.(`#${part.id}`);
+      if (fresh) {
+        patch(part, fresh);
+      } else {
+        // The part is not requested again, because each attempt may cost the server a minute of work.
+        part.removeAttribute("data-pending");
+        part.textContent = `This part could not be loaded. ${answer.message ?? ""} Reload the page to try again.`;
+      }
     }
-  };
+  });
+  isCompleting = false;
 }
 
-if (pulse) {
-  listen();
-  // Browsers allow only six connections per server, so close the event stream while this tab is hidden.
-  document.addEventListener("visibilitychange", () => (document.hidden ? stream.close() : listen()));
+function showStatus() {
+  const reason = failure || (Date.now() - updatedAt >= STALE_MS ? "The console has not answered yet." : "");
+  const time = new Date(updatedAt).toLocaleTimeString();
+  pulse.dataset.state = reason ? "lost" : "live";
+  setText(pulse, reason ? "Not live" : "Live");
+  setText(stale, reason && `This page is out of date. It was last updated at ${time}. ${reason}`);
 }
 
-document.addEventListener("change", ({ target }) => {
-  if (!target.matches("[data-every]")) return;
-  for (const box of target.form.querySelectorAll("input[name=id]")) box.checked = target.checked;
-});
+/** A screen reader announces every assignment to an alert, even of the same text. */
+function setText(element, text) {
+  if (element.textContent !== text) element.textContent = text;
+}
+
+/** Times are compared with the wall clock, because timers stand still while a computer sleeps. */
+function tick() {
+  if (document.hidden) return; // a hidden tab costs the servers nothing
+  if (request && Date.now() - askedAt >= GIVE_UP_MS) request.abort();
+  if (!request && Math.abs(Date.now() - askedAt) >= REFRESH_MS) refresh();
+  showStatus();
+}
+
+function updateSelectAll() {
+  for (const box of main.querySelectorAll("[data-every]")) {
+    box.checked = !box.form.querySelector("input[name=id]:not(:checked)");
+  }
+}
+
+if (main) {
+  complete();
+  main.addEventListener("change", ({ target }) => {
+    if (target.matches("[data-every]")) {
+      for (const box of target.form.querySelectorAll("input[name=id]")) box.checked = target.checked;
+    }
+    updateSelectAll();
+  });
+}
+
+if (main?.hasAttribute("data-refresh")) {
+  tick();
+  setInterval(tick, 500);
+  document.addEventListener("visibilitychange", tick);
+}

@@ -7,17 +7,19 @@ from collections.abc import Sequence
 from itertools import groupby
 from operator import itemgetter
 
+from ..ids import is_valid
 from ..monitoring.fleet import ranked_tasks, ranked_workers
 from ..monitoring.journal import read_last_runs
 from ..monitoring.metrics import Metric, fleet_metrics, of_queue
 from ..monitoring.previews import Previews
 from ..monitoring.work_names import work_name
 from ..queue.jobs import Queue
+from ..queue.search import extract_job_id
 from . import pages
 from .history import History
-from .markup import Html, join, live
+from .markup import Html, join
 from .paging import Pager
-from .routing import Page, Request
+from .routing import Page, Request, redirect
 
 
 async def workers(history: History, request: Request) -> Page:
@@ -29,13 +31,16 @@ async def workers(history: History, request: Request) -> Page:
 
 async def tasks(history: History, request: Request) -> Page:
     """Return the page of tasks. It also lists the repeats, because a task that missed its day has no runs to show."""
+    if is_valid(id := extract_job_id(request.query.get("name", "")), "JOB"):
+        return redirect(f"/queue?id={id}")
     queues, search = await history.queues(), request.query.get("name", "").strip().lower()
     rows = [task for task in await ranked_tasks(queues) if search in work_name(task.queue, task.name).lower()]
     if (field := request.query.get("sort", "")) in pages.tasks.ORDERS.values():
         rows.sort(key=lambda task: -getattr(task.total, field))
     repeats = await _repeats(queues, search, Pager(request.query, "repeats"))
-    body = live("tasks", pages.tasks.tasks(rows, Pager(request.query)), repeats)
-    return Page("Tasks", join(pages.tasks.heading(search), body))
+    return Page(
+        "Tasks", join(pages.tasks.heading(search), pages.tasks.tasks(rows, Pager(request.query)), repeats)
+    )
 
 
 async def _repeats(queues: Sequence[Queue], search: str, pager: Pager) -> Html:

@@ -46,6 +46,7 @@ class History:
         self.more: int = 0
         self._auto_discover = not queues
         self._next_discovery_at = 0.0
+        self._unsampled_names: list[str] = []
         self._unused_names: list[str] = []  # queues that have workers, but have had no job
 
     def includes(self, name: str) -> bool:
@@ -64,6 +65,17 @@ class History:
             raise NotSent(self.error)
         names = {*self.samples, *self._unused_names} - self.errors_by_queue.keys()
         return [self.conn.queue(name) for name in sorted(names)]
+
+    async def every_queue(self) -> list[Queue]:
+        """Like `queues`, but include those that are not sampled or cannot be counted."""
+        names = {queue.name for queue in await self.queues()}.union(self.samples, self._unsampled_names)
+        assert self.conn is not None  # noqa: S101  `queues` raises otherwise
+        return [self.conn.queue(name) for name in sorted(names)]
+
+    def recent(self, name: str) -> Snapshot | None:
+        """Return a queue's latest sample, unless the next one is overdue."""
+        sample = self.latest().get(name)
+        return sample if sample and time.time() - sample.at < 1.5 * SAMPLE_INTERVAL_S else None
 
     def latest(self) -> dict[str, Snapshot]:
         """Return the latest sample of each queue that can be read."""
@@ -118,7 +130,8 @@ class History:
         self._unused_names = sorted((await watched_queues(conn)).difference(all_names))[:MAX_QUEUES]
         self._next_discovery_at = time.monotonic() + _SCAN_PAUSE_FACTOR * (time.monotonic() - started_at)
         sampled_names = sorted(all_names)[:MAX_QUEUES]
-        self.more = len(all_names) - len(sampled_names)
+        self._unsampled_names = sorted(all_names)[MAX_QUEUES:]
+        self.more = len(self._unsampled_names)
         self.samples = {name: self.samples.get(name) or deque(maxlen=MAX_SAMPLES) for name in sampled_names}
         for name in self.errors_by_queue.keys() - set(sampled_names):
             del self.errors_by_queue[name]

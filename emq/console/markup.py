@@ -196,7 +196,7 @@ def _round_up(value: float) -> float:
 
 def live(part: str, /, *content: Content, element: str = "div", **attributes: str | None) -> Html:
     """Build a live-updating part of a page. Its name must be unique, and it must contain no input fields."""
-    return tag(element, *content, id=f"live-{part}", data_live=True, **attributes)
+    return tag(element, *content, id=f"live-{part}", class_="part", **attributes)
 
 
 def definition_list(facts: Iterable[tuple[str, Content]]) -> Html:
@@ -209,6 +209,9 @@ def collapsed(summary: str, content: Html) -> Html:
 
 
 def row_form(*controls: Content, **fields: str | int) -> Html:
-    """Build the form of one table row, with hidden fields that identify the row."""
+    """Build the form of one table row, with hidden fields that identify the row and the state that is shown.
+
+    A field that only says how much was counted must be named ``until`` or ``counted``; see patch.js.
+    """
     inputs = [tag("input", type="hidden", name=name, value=value) for name, value in fields.items()]
     return tag("form", inputs, controls, method="post")

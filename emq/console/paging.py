@@ -67,5 +67,5 @@ class Pager:
         )
 
     def _link(self, label: str, offset: int) -> Html:
-        query = {name: value for name, value in self.query.items() if name != "said"}
+        query = {name: value for name, value in self.query.items() if name not in ("said", "wait")}
         return tag("a", label, href="?" + urlencode({**query, self.parameter: offset}), class_="button")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Container, Mapping
 from urllib.parse import urlencode
 
 from ..ids import is_valid
@@ -15,52 +15,80 @@ from ..monitoring.status import Status
 from ..queue import task_jobs
 from ..queue.declarations import tasks_of_lanes
 from ..queue.jobs import Queue
-from ..queue.search import ListedState, Search, Selection
+from ..queue.search import STEP_JOBS, ListedState, Search, Selection, extract_job_id, locate, read_due_ms
 from ..queue.views import State
 from . import pages
 from .actions import run_action
+from .counted import CountedJobs
 from .history import History
-from .markup import Html, join, live, tag
+from .markup import Html, join, tag
+from .once import Render, once
 from .paging import ROWS_PER_PAGE, Pager
-from .routing import UNAVAILABLE_HEADING, Answer, Page, Request, not_found, unavailable_page
+from .routing import UNAVAILABLE_HEADING, Answer, Page, Request, not_found, redirect, unavailable_page
+
+LIVE_SEARCH_JOBS = STEP_JOBS
+"""A refresh does not repeat a search of more jobs than this."""
 
 INLINE_SEARCH_JOBS = 5_000
-"""A page does not wait for a search of more jobs than this. The result follows in its event stream."""
+"""A page does not wait for a search of more jobs than this. The browser fetches the result afterwards."""
 
 
-async def answer(history: History, request: Request) -> Answer:
-    """Answer a request for the list of queues, or for a page or an action of one queue."""
+async def answer(history: History, counted: CountedJobs, request: Request) -> Answer:
+    """Answer a request for the list of queues, a search, or a page or an action of one queue."""
+    words = extract_job_id(request.query.get("id", ""))
     if request.path and not history.includes(request.path[0]):
         return not_found("This console does not serve that queue. Name it when you start the console.")
+    if not request.path and words:
+        return await _search(history, words)
     if not request.path:
         status = await Status.read(await history.queues(), history.latest())
-        return Page("Queues", pages.queues.queues(history, status))
+        return Page("Queues", join(pages.parts.queues_heading(), pages.queues.queues(history, status)))
     if history.conn is None:
         return unavailable_page(UNAVAILABLE_HEADING, history.error)
     name, tab = request.path[0], "/".join(request.path[1:])
     queue = history.conn.queue(name)
     if request.form is not None:
-        return await run_action(queue, tab, request)
-    sample = await history.sample(name)
+        return await run_action(queue, tab, request, counted)
+    if (
+        tab == "job"
+        and is_valid(words)
+        and not request.refresh
+        and await _is_elsewhere(history, queue, words)
+    ):
+        return await _search(history, words)
+    sample = (history.recent(name) if request.refresh else None) or await history.sample(name)
     if sample is None:
         problem = f"Cannot count the jobs in {name}: {history.errors_by_queue[name]}"
         return Page(name, tag("p", problem, class_="note"), 502)
-    if tab == "task" or (tab == "job" and not is_valid(request.query.get("id", "").strip())):
-        return await _task_page(
-            queue, request.query.get("name") or request.query.get("id", "").strip(), sample
-        )
-    body = (
-        Html()
-        if request.refresh and tab not in ("", "repeats")
-        else await _render_tab(history, queue, tab, request, sample)
-    )
+    if tab == "task" or (tab == "job" and not is_valid(words)):
+        return await _task_page(queue, request.query.get("name") or words, sample)
+    body = await _render_tab(history, counted, queue, tab, request, sample)
     if body is None:
         return not_found("Page not found.")
     return Page(name, join(pages.queues.head(name, tab, sample), body))
 
 
+async def _search(history: History, words: str) -> Page:
+    """Find a job in any queue, or else the tasks with these words in their names."""
+    if not is_valid(words):
+        return redirect("/tasks?" + urlencode({"name": words}))
+    states = await locate(await history.every_queue(), words)
+    if len(names := [name for name, state in states.items() if state]) == 1:
+        return redirect(f"/queue/{names[0]}/job?id={words}")
+    return Page(
+        "Search", join(pages.parts.queues_heading(words), pages.jobs.found(words, states)), live=False
+    )
+
+
+async def _is_elsewhere(history: History, queue: Queue, id: str) -> bool:
+    """Return whether a job is not in this queue, but in another."""
+    if await queue.admin.state(id) is not State.ABSENT:
+        return False
+    return any((await locate(await history.every_queue(), id)).values())
+
+
 async def _render_tab(
-    history: History, queue: Queue, tab: str, request: Request, sample: Snapshot
+    history: History, counted: CountedJobs, queue: Queue, tab: str, request: Request, sample: Snapshot
 ) -> Html | None:
     name, previews, pager = queue.name, Previews(queue), Pager(request.query)
     match tab:
@@ -71,7 +99,7 @@ async def _render_tab(
             status = await Status.read([queue], {name: sample})
             return pages.queues.overview([*history.samples.get(name, ()), sample], status, lanes, tasks)
         case "pending" | "active" | "scheduled" | "parents" | "dead":
-            return await _job_list(queue, tab, request, sample)
+            return await _job_list(counted, queue, tab, request, sample)
         case "lanes":
             lanes = await queue.admin.browse_lanes(pager.end + 1)
             tasks = await tasks_of_lanes(queue, [lane.group for lane in pager.rows(lanes)])
@@ -83,13 +111,15 @@ async def _render_tab(
             schedule = sorted(await queue.repeats.schedule())
             repeats = [repeat async for repeat in previews.repeats(pager.rows(schedule))]
             runs = await read_last_runs(queue, [repeat.name for repeat in repeats])
-            return live("repeats", pages.scheduling.repeats(name, repeats, runs), pager.links(len(schedule)))
+            return join(pages.scheduling.repeats(name, repeats, runs), pager.links(len(schedule)))
         case "job":
             return await _job_page(queue, request.query)
     return None
 
 
-async def _job_list(queue: Queue, state: ListedState, request: Request, sample: Snapshot) -> Html:
+async def _job_list(
+    counted: CountedJobs, queue: Queue, state: ListedState, request: Request, sample: Snapshot
+) -> Html:
     """Render one page of the jobs in a state. The first page of dead letters begins with their groups."""
     name, query, search, previews = queue.name, request.query, Search(queue), Previews(queue)
     selection = Selection(query["task"], query.get("error", "")) if query.get("task") else None
@@ -101,12 +131,17 @@ async def _job_list(queue: Queue, state: ListedState, request: Request, sample: 
 
     async def actions() -> Html:
         jobs = await task_jobs.find(queue, query["task"])
-        return pages.jobs.task_actions(name, query["task"], jobs, await removal_caveats(queue, jobs))
+        return pages.jobs.task_actions(
+            name, query["task"], jobs, await removal_caveats(queue, jobs), counted.remember
+        )
 
     async def rows() -> Html:
         ids = await search.browse_ids(state, selection, pages.parts.JOBS_PER_PAGE, before)
         if state == "dead":
-            letters = [letter async for letter in previews.dead_letters(list(ids))]
+            letters = [
+                letter
+                async for letter in previews.dead_letters([*ids, *await _displaced(queue, request, ids)])
+            ]
             return pages.dead_letters.dead(name, selection, letters, size)
         starts = await read_starts(queue) if state == "active" else {}
         return pages.jobs.jobs(name, state, selection, [job async for job in previews.jobs(ids)], starts)
@@ -115,28 +150,29 @@ async def _job_list(queue: Queue, state: ListedState, request: Request, sample: 
     unfinished = sample.counts.waiting + sample.counts.scheduled
     return join(
         pages.parts.filter_note(name, state, selection),
-        await _deferred("Counting", actions, unfinished, request) if has_actions else None,
-        await _deferred("Counting", groups, size, request) if state == "dead" and not before else None,
-        await (_deferred("Searching", rows, size, request) if selection else rows()),
+        await _searched("actions", actions, unfinished, request) if has_actions else None,
+        await _searched("groups", groups, size, request) if state == "dead" and not before else None,
+        await (_searched("rows", rows, size, request) if selection else rows()),
     )
 
 
-async def _deferred(
-    activity: str, render: Callable[[], Awaitable[Html]], size: int, request: Request
-) -> Html:
-    """Render a part that reads ``size`` jobs, or a placeholder which the page's event stream replaces."""
-    if request.streamed:
-        return live(activity, await render())
-    if size <= INLINE_SEARCH_JOBS or "wait" in request.query:
-        return await render()
-    link = tag("a", "Show the result", href="?" + urlencode({**request.query, "wait": 1}))
-    return live(activity, tag("p", f"{activity} {size:,} jobs… ", tag("noscript", link), class_="empty"))
+async def _displaced(queue: Queue, request: Request, shown_ids: Container[str]) -> list[str]:
+    """Return the dead letters that the user has ticked, and that newer ones have since pushed off the page."""
+    ids = [id for id in dict.fromkeys(request.selected) if is_valid(id) and id not in shown_ids]
+    return [id for id, state in zip(ids, await queue.admin.states(ids), strict=True) if state is State.DEAD]
+
+
+async def _searched(name: str, render: Render, size: int, request: Request) -> Html:
+    """Render a part that reads ``size`` jobs. It is live only if that is cheap."""
+    if size > LIVE_SEARCH_JOBS:
+        return await once(name, request, render, defer=size > INLINE_SEARCH_JOBS)
+    return await render()
 
 
 async def _task_page(queue: Queue, name: str, sample: Snapshot) -> Page:
     similar = [task for task in await read_tasks(queue) if name.lower() in task_label(task.name).lower()]
     row = next((task for task in similar if task_label(task.name) == name), None)
-    body = live("task", pages.tasks.task(queue.name, name, row, similar[:ROWS_PER_PAGE]))
+    body = pages.tasks.task(queue.name, name, row, similar[:ROWS_PER_PAGE])
     return Page(
         queue.name, join(pages.queues.head(queue.name, "task", sample), body), 200 if similar else 404
     )
@@ -144,15 +180,15 @@ async def _task_page(queue: Queue, name: str, sample: Snapshot) -> Page:
 
 async def _job_page(queue: Queue, query: Mapping[str, str]) -> Html:
     """Render a job's fields, one page of its finished children and one page of its log."""
-    id, previews = query.get("id", "").strip(), Previews(queue)
+    id, previews = extract_job_id(query.get("id", "")), Previews(queue)
     state, row = await queue.admin.state(id), await previews.job(id)
     child_pager, log_pager = Pager(query, "children"), Pager(query, "log")
     children, count = await previews.children(id, child_pager.offset, ROWS_PER_PAGE)
     log = await previews.log(id, log_pager.offset, ROWS_PER_PAGE, PAGE_LOG_BYTES)
+    start = (await read_starts(queue)).get(id) if state is State.ACTIVE else None
+    due_ms = await read_due_ms(queue, id) if state is State.SCHEDULED else None
     return join(
-        pages.jobs.job(
-            queue.name, id, state, row, (await read_starts(queue)).get(id) if state is State.ACTIVE else None
-        ),
+        pages.jobs.job(queue.name, id, state, row, start, due_ms),
         pages.jobs.children(queue.name, children),
         child_pager.links(count),
         pages.jobs.log(log.lines),

@@ -19,15 +19,15 @@ class Request:
         path: the segments of the URL path.
         query: the query string.
         form: the submitted fields, with the pressed button as ``do``; None for a GET request.
-        refresh: whether the browser already has the page and needs only its live-updating parts.
-        streamed: whether the answer goes to the event stream of a page that is already shown, so it may take longer.
+        refresh: whether the browser already has the page, and is asking again to keep it up to date.
+        selected: in a refresh, the ids of the jobs that the user has ticked.
     """
 
     path: tuple[str, ...]
     query: Mapping[str, str] = field(default_factory=dict)
     form: Mapping[str, Sequence[str]] | None = None
     refresh: bool = False
-    streamed: bool = False
+    selected: Sequence[str] = ()
 
     def one(self, name: str) -> str:
         """Return the first value of a form field, or an empty string."""
@@ -36,11 +36,18 @@ class Request:
 
 @dataclass(frozen=True, slots=True)
 class Page:
-    """A response: a page's title, body and status."""
+    """A response: a page's title, body and status. The browser keeps a ``live`` page up to date."""
 
     title: str
     body: Html
     status: int = 200
+    live: bool = True
+
+
+class Failed(str):
+    """The message of an action that failed, was refused, or did only a part of what was asked."""
+
+    __slots__ = ()
 
 
 Answer: TypeAlias = Page | str
@@ -67,9 +74,14 @@ def unavailable_page(heading: str, reason: str) -> Page:
     parts = (
         tag("h1", heading),
         tag("p", reason, class_="note"),
-        tag("p", "This page reloads automatically when the server is back.", class_="empty"),
+        tag("p", "This page updates itself when the server is back.", class_="empty"),
     )
     return Page("Unavailable", join(parts), 503)
+
+
+def redirect(url: str) -> Page:
+    """Return the answer that sends the browser to another page of the console."""
+    return Page("", Html(url), 302)
 
 
 def not_found(message: str) -> Page:

@@ -1,4 +1,4 @@
-"""The console's HTTP server: authentication, requests and live updates."""
+"""The console's HTTP server: authentication and requests."""
 
 from __future__ import annotations
 
@@ -7,12 +7,9 @@ import contextlib
 import hashlib
 import hmac
 import ipaddress
-import json
 import logging
 import secrets
-import time
 from collections.abc import AsyncIterator, Mapping
-from dataclasses import replace
 from http import HTTPStatus
 from importlib.resources import files
 from urllib.parse import parse_qsl, unquote, urlencode, urlsplit
@@ -34,14 +31,12 @@ BODY_BYTES = 250_000
 
 MAX_CONNECTIONS = 100
 
-_REFRESH_INTERVAL_S = 2.0
-_MAX_REFRESH_INTERVAL_S = 10.0
 _REQUEST_TIMEOUT_S = 60.0
 _MIN_TOKEN_CHARS = 16
 _COOKIE_MAX_AGE_S = 30 * 86_400
 _STATIC_FILES = {
     "/console.css": "text/css; charset=utf-8",
-    "/console.js": "text/javascript; charset=utf-8",
+    **dict.fromkeys(("/console.js", "/patch.js", "/clicks.js"), "text/javascript; charset=utf-8"),
     "/console.svg": "image/svg+xml",
 }
 # Allow only this server's resources: no inline scripts or styles, and no framing.
@@ -144,11 +139,11 @@ class _Console:
         if (url_token and not is_program) or (form is not None and "token" in form):
             await exchange.send(303, b"", {"Location": "/"})
             return
-        request = Request(tuple(unquote(part) for part in url.path.split("/") if part), query, form)
-        if exchange.method == "GET" and "text/event-stream" in headers.get("accept", ""):
-            await self._stream(exchange, replace(request, streamed=True))
-        else:
-            await self._respond_with_page(exchange, request)
+        path = tuple(unquote(part) for part in url.path.split("/") if part)
+        selected = headers.get("emq-refresh", "").split()
+        await self._respond_with_page(
+            exchange, Request(path, query, form, "emq-refresh" in headers, selected)
+        )
 
     async def _send_metrics(self, exchange: Exchange) -> None:
         """Answer a Prometheus scrape. It fails while the queue server is unavailable, so that ``up`` is 0."""
@@ -187,23 +182,10 @@ class _Console:
         if page.status == HTTPStatus.SEE_OTHER:
             query = urlencode({**request.query, "said": page.body})
             await exchange.send(303, b"", {"Location": f"{exchange.url.path}?{query}"})
-            return
-        await _send_page(exchange, page.status, self._site.document(request, page))
-
-    async def _stream(self, exchange: Exchange, request: Request) -> None:
-        """Send the page again whenever it has changed, until the browser disconnects."""
-        await exchange.begin({"Content-Type": "text/event-stream"})
-        previous_page = None
-        while True:
-            started_at = time.monotonic()
-            page = await self._site.answer(request)
-            event = json.dumps({"status": page.status, "body": page.body})
-            await exchange.write(b":\n\n" if page == previous_page else f"data: {event}\n\n".encode())
-            previous_page = page
-            request = replace(request, refresh=page.status == HTTPStatus.OK)
-            # A page that is slow to build is refreshed less often, to limit the load of an open tab.
-            pause_s = min(_MAX_REFRESH_INTERVAL_S, 10 * (time.monotonic() - started_at))
-            await asyncio.sleep(max(_REFRESH_INTERVAL_S, pause_s))
+        elif page.status == HTTPStatus.FOUND:
+            await exchange.send(302, b"", {"Location": page.body})
+        else:
+            await _send_page(exchange, page.status, self._site.document(request, page))
 
     def _validate_request(self, exchange: Exchange) -> None:
         """Reject malformed and cross-site requests.

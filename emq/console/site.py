@@ -20,14 +20,18 @@ from ..errors import (
 )
 from ..queue.connector import Connector
 from . import fleet_sections, queue_section
+from .counted import CountedJobs
 from .history import History
 from .markup import Content, Html, tag
-from .routing import UNAVAILABLE_HEADING, Answer, Page, Request, Section, not_found, unavailable_page
+from .routing import UNAVAILABLE_HEADING, Answer, Failed, Page, Request, Section, not_found, unavailable_page
 
 __all__ = ["Answer", "Page", "Request", "Section", "Site", "frame"]
 
 _MAX_MESSAGES = 100
 _ACTION_WAIT_S = 5.0  # how long an action waits for a slot migration
+_MOVED_MESSAGE = (
+    "The page changed under your pointer, so that click did nothing. Check the row, and click again."
+)
 
 
 class Site:
@@ -52,7 +56,7 @@ class Site:
         self.known: History = History(conn, queues or ())
         self.name = name
         self._sections = {
-            "queue": Section("queue", "Queues", partial(queue_section.answer, self.known)),
+            "queue": Section("queue", "Queues", partial(queue_section.answer, self.known, CountedJobs())),
             "tasks": Section("tasks", "Tasks", partial(fleet_sections.tasks, self.known)),
             "workers": Section("workers", "Workers", partial(fleet_sections.workers, self.known)),
         }
@@ -85,9 +89,7 @@ class Site:
             with migration_wait(INSPECTION_WAIT_S if request.form is None else _ACTION_WAIT_S):
                 response = await section.answer(replace(request, path=path[1:]))
         except EmqError as error:
-            response = (
-                _error_page(error) if request.form is None else f"The action failed: {reason_of(error)}."
-            )
+            response = _error_page(error) if request.form is None else _failure(error)
         return Page("", Html(self._store_message(response)), 303) if isinstance(response, str) else response
 
     def document(self, request: Request, page: Page) -> Html:
@@ -105,15 +107,12 @@ class Site:
                 tag("a", self.name, tag("small", "console"), href="/", class_="name"),
                 tag("nav", menu, aria_label="Pages"),
                 tag("span", self.known.conn.address if self.known.conn else "", class_="address"),
-                tag("span", "", id="pulse", title="This page is not live"),
+                tag("span", "Not live", id="pulse"),
                 class_="top",
             ),
-            tag(
-                "main",
-                tag("p", message, class_="said", role="status") if message else None,
-                page.body,
-                data_status=page.status,
-            ),
+            tag("p", id="stale", role="alert"),
+            tag("main", _banner(message), page.body, data_status=page.status, data_refresh=page.live),
+            tag("p", _MOVED_MESSAGE, id="moved", popover=True, role="alert"),
         )
 
     def _store_message(self, message: str) -> str:
@@ -123,6 +122,20 @@ class Site:
         key = secrets.token_urlsafe(6)
         self._messages[key] = message
         return key
+
+
+def _banner(message: str | None) -> Html | None:
+    if isinstance(message, Failed):
+        return tag("p", message, class_="said bad", role="alert")
+    return tag("p", message, class_="said", role="status") if message else None
+
+
+def _failure(error: EmqError) -> Failed:
+    if isinstance(error, Uncertain):
+        return Failed(
+            f"The server did not confirm the action, which may have taken effect: {reason_of(error)}."
+        )
+    return Failed(f"The action failed: {reason_of(error)}.")
 
 
 def _error_page(error: EmqError) -> Page:

@@ -12,7 +12,7 @@ from urllib.parse import SplitResult, urlsplit
 
 from ..errors import MalformedArgument
 from ..support.background import cancel_and_wait, start_task
-from .budget import HEAD_BYTES, PLAIN_TEXT_HEADERS, Budget, Refusal, closing_response, response_head
+from .budget import HEAD_BYTES, PLAIN_TEXT_HEADERS, Budget, Refusal, closing_response
 from .connection import Connection
 from .listener import Listener, bind
 
@@ -69,10 +69,6 @@ class Exchange:
     async def send(self, status: int, body: bytes, headers: Mapping[str, str]) -> None:
         """Send the whole response."""
         await self.write(closing_response(status, body, {**self._server.headers, **headers}))
-
-    async def begin(self, headers: Mapping[str, str]) -> None:
-        """Begin a response with status 200. Send its body with `write`."""
-        await self.write(response_head(HTTPStatus.OK, {**self._server.headers, **headers}))
 
     async def write(self, data: bytes) -> None:
         """Send part of the response.

@@ -13,6 +13,11 @@ from ..queue.task_jobs import TaskJobs
 from .display import text, worker_name, worker_state
 from .journal import RunningJob, TaskRow, WorkerRow, read_tasks, read_workers
 
+CANCELLED_RUN_NOTE = (
+    "If it is running, an async task or a process is interrupted. A def task in a thread runs on until it returns "
+    "or checks its lease."
+)
+
 _PARENT_CHECKS = 200
 """`removal_caveats` checks a sample of about this many jobs, to find out whether any of them has a parent."""
 

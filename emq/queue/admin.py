@@ -444,9 +444,13 @@ class Admin:
 
         Source: lua/remove.lua
         """
+        await self._remove(id, dedup_id or "")
+
+    async def _remove(self, id: str, dedup_id: str = "", expected: str = "") -> None:
+        """Like `remove`, but raise ``WrongState`` unless the job's `State` is ``expected``, or that is empty."""
         k = self._keys
         with about(id):
-            args = (id, dedup_id or "", "", "", self._conn._database)
+            args = (id, dedup_id, "", "", self._conn._database, expected)
             reply = await self._conn.run(script("remove"), (k.job(id), k.base), args)
         require_row(reply, id)
 

@@ -135,9 +135,9 @@ class Queue(Enqueueing):
 
         The job leaves the queue immediately, and its id stays reserved for ``remember_ms``. This method is idempotent.
 
-        If the job is running, its worker cancels the handler; work that the handler has already done is not undone. In
-        a flow, the job's ``on_death`` policy is applied to its parent, and its unfinished descendants in all queues are
-        cancelled before this method returns.
+        If the job is running, its worker cancels an ``async def`` handler. A ``def`` handler in a thread runs on until
+        it returns. Work that the handler has already done is not undone. In a flow, the job's ``on_death`` policy is
+        applied to its parent, and its unfinished descendants in all queues are cancelled before this method returns.
 
         Raises:
             Gone: there is no such job, it has completed, or debouncing passed its payload to another job.
@@ -147,13 +147,17 @@ class Queue(Enqueueing):
 
         Source: lua/remove.lua
         """
-        await self._cancel(id, "")
+        await self._cancel(id)
 
-    async def _cancel(self, id: str, task: str) -> None:
-        """Like `cancel`, but a job is unknown if it calls another task than ``task``, unless that is empty."""
+    async def _cancel(self, id: str, task: str = "", expected: str = "") -> None:
+        """Like `cancel`, with two conditions, each of which is ignored if it is empty.
+
+        A job is unknown if it calls another task than ``task``. ``WrongState`` is raised unless the job's `State` is
+        ``expected``.
+        """
         k = self._keys
         with about(id):
-            args = (id, "", self._remember_ms, task, self._conn._database)
+            args = (id, "", self._remember_ms, task, self._conn._database, expected)
             if (reply := await self._conn.run(script("remove"), (k.job(id), k.base), args)) <= 0:
                 # Debouncing may have passed this id's payload to another job. That job is not cancelled
                 # automatically, because a later enqueue may have replaced its payload by now.

@@ -6,6 +6,7 @@ instead. It therefore takes time in proportion to their number, but never blocks
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import re
 from collections.abc import AsyncIterator, Sequence
@@ -13,14 +14,16 @@ from dataclasses import dataclass, field
 from typing import Literal, NamedTuple, TypeAlias
 
 from ..connection.resp import checked, is_error
-from ..errors import Gone
+from ..errors import Gone, ServerRefused
 from ..ids import gate, is_valid, parse
 from ..keys import Keyspace
 from ..scripts import script
 from ..support.digits import read_number
+from .admin import parse_scores
 from .batches import Progress
 from .dead_letter_log import HEAD_BYTES, task_name
 from .jobs import Queue
+from .views import State
 
 NO_TASK = "(no task)"
 """The task name that is shown for a job whose payload does not call a task."""
@@ -44,6 +47,33 @@ _CODE = re.compile(
         ) (-?\d\w{0,4}) (?![\w@/-])""",
     re.IGNORECASE | re.VERBOSE,
 )
+
+
+def extract_job_id(text: str) -> str:
+    """Return the job id in pasted text, which may be a longer id such as ``mail-JOB0KHTOWnGLuA-x7``.
+
+    Any other text is returned without the spaces around it.
+    """
+    job_ids = [part for part in text.strip().split("-") if is_valid(part, "JOB")]
+    return job_ids[0] if len(job_ids) == 1 else text.strip()
+
+
+async def locate(queues: Sequence[Queue], id: str) -> dict[str, State | None]:
+    """Return a job's state in each queue that has it, by the queue's name. It is None if the queue cannot be read."""
+
+    async def read(queue: Queue) -> State | None:
+        with contextlib.suppress(ServerRefused):
+            return await queue.admin.state(id)
+        return None
+
+    states = zip(queues, await asyncio.gather(*map(read, queues)), strict=True)
+    return {queue.name: state for queue, state in states if state is not State.ABSENT}
+
+
+async def read_due_ms(queue: Queue, id: str) -> int | None:
+    """Return when a job is due, in Unix milliseconds, or None if it is not scheduled."""
+    score = await queue.conn.command("ZSCORE", Keyspace(queue.name).schedule, id)
+    return None if score is None else parse_scores([id.encode(), score])[id.encode()]
 
 
 def error_kind(reason: str) -> str:

@@ -20,7 +20,7 @@ from ...monitoring.fleet import Start, read_starts
 from ...monitoring.previews import JSON_LOG_BYTES, PAGE_LOG_BYTES, Previews
 from ...queue.admin import LOG_LINE_LIMIT, Admin
 from ...queue.connector import Connector
-from ...queue.search import Search
+from ...queue.search import Search, extract_job_id
 from ...queue.views import JobRow, State
 from ..shell import (
     DEFAULT_URL,
@@ -30,7 +30,6 @@ from ..shell import (
     Task,
     Url,
     echo,
-    extract_job_id,
     print_json,
     program,
     read_from,

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from urllib.parse import quote
 
 from ...ids import parse
-from ...monitoring.display import describe_lane, format_count, text
-from ...monitoring.fleet import Start
+from ...monitoring.display import describe_lane, format_count, format_timestamp, text
+from ...monitoring.fleet import CANCELLED_RUN_NOTE, Start
 from ...monitoring.previews import Excerpt
 from ...monitoring.work_names import work_name
 from ...queue.dead_letter_log import task_name
@@ -77,13 +77,18 @@ def jobs(
     )
 
 
-def task_actions(queue: str, task: str, jobs: TaskJobs, caveats: Sequence[str]) -> Html:
-    """Render the counts of a task's unfinished jobs, and buttons that retry or remove them."""
+def task_actions(
+    queue: str, task: str, jobs: TaskJobs, caveats: Sequence[str], remember: Callable[[Sequence[str]], str]
+) -> Html:
+    """Render the counts of a task's unfinished jobs, and buttons that retry or remove them.
+
+    ``remember`` stores the ids that a button has counted, and returns their key.
+    """
 
     def form(verb: str, action: str, ids: Sequence[str], note: str, style: str, **fields: str) -> Content:
         question = f"{verb} {format_count(len(ids), 'job')} of {text(work_name(queue, task))} {note}"
         submit = button(f"{verb} {len(ids):,}", action, confirm=question, key="".join(fields), class_=style)
-        return row_form(submit, task=quote(task), newest=max(ids), **fields) if ids else None
+        return row_form(submit, task=quote(task), counted=remember(ids), **fields) if ids else None
 
     due, every = jobs.removable(delayed=False), jobs.removable(delayed=True) if jobs.delayed else []
     delayed_note = ["Delayed jobs stay."] if jobs.delayed else []
@@ -106,7 +111,24 @@ def _start_cells(start: Start | None) -> list[Content]:
     ]
 
 
-def job(name: str, id: str, state: State, row: Mapping[str, Excerpt], start: Start | None) -> Html:
+def found(id: str, states: Mapping[str, State | None]) -> Html:
+    """Render the result of a search that did not find a job in exactly one queue."""
+    rows = [(job_link(name, id, name), _state_label(state)) for name, state in states.items() if state]
+    unread = ", ".join(name for name, state in states.items() if state is None)
+    message = f"None of this console's queues has a job {id}. It may have finished or been removed."
+    return join(
+        tag("p", f"These queues could not be searched: {unread}.", class_="note") if unread else None,
+        table(("Queue", "State"), rows, f"No other queue has a job {id}." if unread else message),
+    )
+
+
+def _state_label(state: State) -> str:
+    return str(state).replace("_", " ")
+
+
+def job(
+    name: str, id: str, state: State, row: Mapping[str, Excerpt], start: Start | None, due_ms: int | None
+) -> Html:
     """Render a job's fields and its action buttons."""
     if state is State.ABSENT:
         message = f"No job {id} in {name}. It may have finished or been removed."
@@ -114,7 +136,13 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt], start: Sta
     previews = {field: text(value, PREVIEW_CHARS) for field, value in row.items()}
     payload = row.get("payload")
     facts: list[tuple[str, Content]] = [
-        ("State", str(state).replace("_", " ")),
+        ("State", _state_label(state)),
+        (
+            "Due",
+            None
+            if due_ms is None
+            else [ago(due_ms), tag("p", tag("small", format_timestamp(due_ms), " UTC"))],
+        ),
         ("Task", (task := task_name(payload or b"")) and task_link(name, task)),
         *(zip(("Started", "Worker"), _start_cells(start), strict=True) if start else ()),
         ("Lane", describe_lane(row["group"].decode(errors="replace")) if "group" in row else None),
@@ -129,7 +157,9 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt], start: Sta
     return join(
         tag("h2", id, class_="id"),
         tag("p", text(row["last_error"], ERROR_LENGTH), class_="bad") if previews.get("last_error") else None,
-        tag("form", _action_buttons(state), method="post", class_="bar") if payload is not None else None,
+        tag("div", row_form(_action_buttons(state), state=state), class_="bar")
+        if payload is not None
+        else None,
         definition_list(facts),
         failures(history(row.get("history", b"")), text(row.get("traceback"), DETAIL_CHARS)),
         _payload(payload)
@@ -143,7 +173,7 @@ def _action_buttons(state: State) -> Html:
     remove_button = button("Remove", "remove", confirm=question, class_="bad")
     if state is State.DEAD:
         return join(button("Requeue", "requeue", class_="good"), remove_button)
-    question = "Cancel this job? If it is running, its handler is stopped."
+    question = f"Cancel this job? {CANCELLED_RUN_NOTE}" if state is State.ACTIVE else "Cancel this job?"
     return join(button("Cancel", "cancel", confirm=question), remove_button)
 
 

@@ -54,6 +54,25 @@ def queue_link(name: str) -> Html:
     return tag("a", name, href=f"/queue/{name}")
 
 
+def search_form(action: str, words: str = "") -> Html:
+    """Render the box that finds a job in any queue, or a task."""
+    field = tag(
+        "input",
+        name="id",
+        value=words or None,
+        placeholder="Job ID or task",
+        aria_label="Find a job or a task",
+        required=True,
+        size=16,
+    )
+    return tag("form", field, tag("button", "Find"), action=action, class_="find")
+
+
+def queues_heading(words: str = "") -> Html:
+    """Render the title and the search box of the pages that cover all queues."""
+    return tag("header", tag("h1", "Queues"), search_form("/queue", words), class_="title")
+
+
 def last_run(queue: str, run: Run | None) -> Html:
     """Render a run's outcome, time and duration. A failure links to its job."""
     if run is None:
@@ -79,10 +98,10 @@ def list_url(queue: str, state: str, selection: Selection | None, **cursor: str)
 def next_page_link(
     queue: str, state: str, selection: Selection | None, rows: Sequence[JobRow | DeadLetter]
 ) -> Html | None:
-    """Link to the next page, if there may be one."""
+    """Link to the next page, if there may be one. Rows beyond a full page are shown only because they are ticked."""
     if len(rows) < JOBS_PER_PAGE:
         return None
-    url = list_url(queue, state, selection, before=rows[-1].id)
+    url = list_url(queue, state, selection, before=rows[JOBS_PER_PAGE - 1].id)
     return tag("p", tag("a", "Older jobs", href=url, class_="button"))
 
 

@@ -20,7 +20,6 @@ from ..markup import (
     chart,
     definition_list,
     join,
-    live,
     sparkline,
     table,
     tag,
@@ -29,6 +28,7 @@ from .parts import (
     lane_label,
     list_url,
     pause_button,
+    search_form,
 )
 
 TABS = {
@@ -62,8 +62,7 @@ def queues(history: History, status: Status) -> Html:
         f"{history.more:,} more queues are not shown. To see them, start the console with their names."
     )
     empty_message = "No queues yet. A queue appears here when it gets its first job."
-    return live(
-        "queues",
+    return join(
         tag("p", status.summary, class_="note calm") if is_well else None,
         _notices(status.notices),
         tag("ul", cards, class_="cards") if cards else tag("p", empty_message, class_="empty"),
@@ -141,27 +140,17 @@ def head(name: str, tab: str, sample: Snapshot) -> Html:
         )
         for path, label in TABS.items()
     ]
-    job_id_input = tag(
-        "input",
-        name="id",
-        placeholder="Job ID or task",
-        aria_label="Find a job or a task",
-        required=True,
-        size=16,
-    )
     return join(
         tag(
             "header",
-            tag("p", tag("a", "Queues", href="/"), " /"),
+            tag("p", tag("a", "Queues", href="/queue"), " /"),
             tag("h1", name),
-            live("paused", tag("em", "paused") if sample.paused else None, element="span"),
-            tag("form", job_id_input, tag("button", "Find"), action=f"/queue/{name}/job", class_="find"),
-            live(
-                "steer", pause_button(sample.paused), element="form", method="post", action=f"/queue/{name}"
-            ),
+            tag("em", "paused") if sample.paused else None,
+            search_form(f"/queue/{name}/job"),
+            tag("form", pause_button(sample.paused), method="post", action=f"/queue/{name}"),
             class_="title",
         ),
-        tag("nav", live("tabs", tabs), class_="tabs", aria_label="Pages of this queue"),
+        tag("nav", tag("div", tabs), class_="tabs", aria_label="Pages of this queue"),
     )
 
 
@@ -200,8 +189,7 @@ def overview(
         ("Total failed", counts.failed, None),
     ]
     lane_rows = [(lane_label(lane, tasks.get(lane.group)), lane.depth, lane.in_flight) for lane in lanes]
-    return live(
-        "overview",
+    return join(
         _notices(status.notices),
         tag("p", f"Rate limit: {format_rate(sample.rate)}.", class_="note calm") if sample.rate else None,
         tag("div", charts, class_="charts"),

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from ...monitoring.display import NO_WORKERS, text, worker_name, worker_state
 from ...monitoring.fleet import longest_running
 from ...monitoring.journal import WorkerRow
-from ..markup import Content, Html, ago, live, table, tag
+from ..markup import Content, Html, ago, join, table, tag
 from ..paging import Pager
 from .parts import JOBS_PER_PAGE, job_link, queue_link, task_link
 
@@ -28,8 +28,7 @@ def workers(processes: Sequence[WorkerRow], pager: Pager) -> Html:
         for job, worker in longest_running(processes)[:JOBS_PER_PAGE]
     ]
     job_table = table(("Task", "Started", "Worker", "Queue", "Job"), jobs)
-    return live(
-        "workers",
+    return join(
         tag("h1", "Workers ", tag("small", f"{alive_count:,} alive{lost}")),
         table(columns, [_row(worker) for worker in pager.rows(processes)], NO_WORKERS),
         pager.links(len(processes)),

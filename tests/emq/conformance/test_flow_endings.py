@@ -40,7 +40,7 @@ async def delete_dead(queue: emq.Queue, id: str, how: str) -> None:
 async def cancel_and_crash(queue: emq.Queue, id: str) -> None:
     """Run only the first step of a cancellation."""
     keys = Keyspace(queue.name)
-    await queue.conn.run(script("remove"), (keys.job(id), keys.base), (id, "", 60_000, "", 0))
+    await queue.conn.run(script("remove"), (keys.job(id), keys.base), (id, "", 60_000, "", 0, ""))
 
 
 async def test_cancelling_a_step_fails_the_later_steps(here: emq.Queue, where: emq.Queue) -> None:

@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 import emq
 from emq import console
 from emq.console.markup import Html
+from emq.console.routing import Failed
 from emq.console.site import Page, Request
 from tests.support.console_login import login_cookie, without_token
 
@@ -34,13 +35,14 @@ async def get(site: console.Site, path: str, **query: str) -> Page:
 async def press(
     site: console.Site, path: str, do: str, query: dict[str, str] | None = None, **form: str | list[str]
 ) -> str:
-    """Submit an action and return the status message that the console shows."""
+    """Submit an action and return the message that the console shows, as a `Failed` if it is shown as a failure."""
     filled = {name: [value] if isinstance(value, str) else value for name, value in form.items()}
     path_, query = tuple(path.split("/")), query or {}
     page = await site.answer(Request(path_, query, {"do": [do], **filled}))
     assert page.status == 303
     shown = site.document(Request(path_, {"said": page.body}), Page("", Html()))
-    return re.findall(r'role="status">(.*?)</p>', shown)[0]
+    ((role, message),) = re.findall(r'class="said[^"]*" role="(\w+)">(.*?)</p>', shown)
+    return Failed(message) if role == "alert" else message
 
 
 def ask(address: str, method: str = "GET", path: str = "/", body: str = "", **headers: str) -> HTTPResponse:

@@ -243,13 +243,16 @@ async def test_a_groups_button_requeues_only_the_jobs_that_it_counted(jobs):
 
 
 @pytest.mark.usefixtures("incident")
-async def test_a_long_count_follows_the_page_in_its_event_stream(jobs, monkeypatch):
+async def test_a_long_count_follows_the_page_and_is_not_repeated_by_a_refresh(jobs, monkeypatch):
+    monkeypatch.setattr("emq.console.queue_section.LIVE_SEARCH_JOBS", 7)
     monkeypatch.setattr("emq.console.queue_section.INLINE_SEARCH_JOBS", 7)
     site, path = console.Site(jobs.conn), ("queue", jobs.name, "dead")
 
     assert forms(await site.answer(Request(path))) == []
-    for request in (Request(path, streamed=True), Request(path, {"wait": "1"})):
-        assert [label for label, _ in forms(await site.answer(request))] == ["Requeue 4"] * 2
+    page = await site.answer(Request(path, {"wait": "1"}))
+    assert [label for label, _ in forms(page)] == ["Requeue 4"] * 2
+    assert "This part is not live" in page.body
+    assert forms(await site.answer(Request(path, {"wait": "1"}, refresh=True))) == []
 
 
 @pytest.mark.usefixtures("incident")

@@ -100,8 +100,8 @@ async def test_console_actions_change_the_queue(make: Maker, lanes: emq.Lanes, q
     await fill(lanes, A, 1)
     assert await press(site, f"{at}/lanes", "pause", group=A) == "Paused lane PLR:1."
     assert await lanes.parked() == [A]
-    assert await press(site, f"{at}/job", "remove", {"id": one}) == "Removed the job."
-    assert "has no row" in await press(site, f"{at}/job", "remove", {"id": one})
+    assert await press(site, f"{at}/job", "remove", {"id": one}, state="pending") == "Removed the job."
+    assert "has no row" in await press(site, f"{at}/job", "remove", {"id": one}, state="pending")
     assert "Unknown action" in await press(site, f"{at}/job", "explode", {"id": one})
 
 

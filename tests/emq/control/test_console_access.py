@@ -40,7 +40,7 @@ async def test_on_loopback_nothing_is_shown_or_changed_without_the_token(
         request = partial(send, without_token(printed), Host=host)
 
         for path in ("/", "/?token=", f"/?token={TOKEN}", f"/queue/{queue}/dead", "/tasks", "/workers"):
-            for accept in ("text/html", "text/event-stream", "*/*"):
+            for accept in ("text/html", "*/*"):
                 assert (await request("GET", path, Accept=accept)).status == 401
         for form in ("do=pause", "do=pause&token="):
             assert (await request("POST", f"/queue/{queue}", form)).status == 401
@@ -92,12 +92,6 @@ async def test_stale_cookie_with_the_same_name_is_ignored(address: str) -> None:
 
 async def test_malformed_origin_is_a_bad_request(address: str) -> None:
     assert (await send(address, Origin="http://[")).status == 400
-
-
-async def test_post_that_accepts_an_event_stream_gets_a_redirect_instead(address: str, queue: str) -> None:
-    headers = {"Cookie": await log_in(address), "Accept": "text/event-stream"}
-
-    assert (await send(address, "POST", f"/queue/{queue}", "do=pause", **headers)).status == 303
 
 
 async def test_every_route_refuses_a_queue_that_the_console_does_not_serve(make: Maker, queue: str) -> None:

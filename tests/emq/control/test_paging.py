@@ -12,7 +12,6 @@ import pytest
 
 import emq
 from emq import console
-from emq.console.site import Request
 from tests.emq.control.command import lines, run_here
 from tests.emq.control.console import HOSTILE, get, press
 from tests.emq.core.makers import Maker, pairs
@@ -97,12 +96,3 @@ async def test_repeat_with_control_characters_can_be_cancelled(jobs: emq.Queue) 
     await press(console.Site(jobs.conn), f"queue/{jobs.name}/repeats", "cancel", quoted_name=value)
 
     assert await jobs.repeats.browse() == []
-
-
-async def test_live_refresh_does_not_read_the_list_again(make: Maker, queue: str) -> None:
-    id = await make.waiting()
-
-    page = await console.Site(make.conn).answer(Request(("queue", queue, "pending"), refresh=True))
-
-    assert 'id="live-tabs"' in page.body
-    assert id not in page.body

@@ -120,7 +120,7 @@ async def test_each_button_changes_only_the_jobs_that_it_counted(jobs, tab):
     assert not re.search("<script|\x1b|\u202e", page.body)
     assert list(buttons) == ["Retry 2", "Remove 5", "Remove all 6"]
     assert len(set(re.findall(r'id="(sure-[^"]*)"', page.body))) == 3
-    assert "0 jobs" in await press(site, path, "remove-task")
+    assert "out of date" in await press(site, path, "remove-task")
     await press(site, path, "retry-task", **buttons["Retry 2"])
     await jobs.promote()
     assert await jobs.admin.states(ids) == ["dead", *["pending"] * 5, "scheduled"]

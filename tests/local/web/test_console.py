@@ -52,12 +52,10 @@ async def test_dead_letters_can_be_listed_requeued_and_removed_in_the_console(
         await page.get_by_role("link", name="Dead letters 3").click()
         await check_layout(page)
 
-        # The count updates live when another job fails.
-        await make.dead()
-        await expect(page.get_by_role("link", name="Dead letters 4")).to_be_visible()
-
-        # Requeue the three jobs that are listed.
+        # A job that dies later is listed, but is not selected.
         await page.get_by_label("Select all 3").check()
+        await make.dead()
+        await expect(page.get_by_label("Select all 4")).not_to_be_checked(timeout=30_000)
         await page.get_by_role("button", name="Requeue", exact=True).click()
         await expect(page.get_by_role("status")).to_have_text("Requeued 3 jobs.")
 
@@ -77,6 +75,7 @@ async def test_dead_letters_can_be_listed_requeued_and_removed_in_the_console(
 async def test_an_operator_follows_the_first_page_and_retries_one_task(
     browser, valkey_url, queue, monkeypatch
 ):
+    monkeypatch.setattr("emq.console.queue_section.LIVE_SEARCH_JOBS", 1)
     monkeypatch.setattr("emq.console.queue_section.INLINE_SEARCH_JOBS", 1)  # the groups arrive after the page
     mail = "shop.notifications.tasks.send_order_confirmation_mail"
     async with emq.connect(valkey_url) as conn, console.serving(console.Site(conn, [queue])) as address:

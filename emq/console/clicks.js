@@ -1,0 +1,47 @@
+// A refresh can put one row's button where another's was. A click that was aimed at the old one must do nothing.
+
+const ACTIONS = "button, label, input[type=checkbox]";
+const REACTION_MS = 1_000;
+
+// Where controls were until a refresh moved or removed them. A place is remembered for as long as a person needs to
+// notice the change, and beyond that while the pointer rests on it.
+let vacated = [];
+let pointer = null;
+
+/** Run a function that changes the page, and remember the places that controls have left. */
+export function guardClicks(change) {
+  const controls = [...document.querySelectorAll(`main :is(${ACTIONS}, a, summary)`)];
+  const places = controls.map((control) => ({ control, box: control.getBoundingClientRect() }));
+  change();
+  forgetOldPlaces();
+  for (const { control, box } of places) {
+    const now = control.getBoundingClientRect();
+    if (now.x !== box.x || now.y !== box.y) vacated.push({ control, box, at: Date.now() });
+  }
+}
+
+function forgetOldPlaces() {
+  vacated = vacated.filter(({ box, at }) => Date.now() - at < REACTION_MS || (pointer && isIn(box, pointer)));
+}
+
+function isIn(box, { x, y }) {
+  return box.left <= x && x < box.right && box.top <= y && y < box.bottom;
+}
+
+document.addEventListener("pointermove", (event) => {
+  forgetOldPlaces();
+  pointer = event.pointerType === "touch" ? null : event;
+});
+
+document.addEventListener("click", (event) => {
+  const control = event.target.closest(ACTIONS);
+  const isFromKeyboard = event.detail === 0;
+  if (!control || isFromKeyboard || control.closest(":popover-open")) return;
+  forgetOldPlaces();
+  const aims = vacated.filter(({ box }) => isIn(box, event));
+  if (aims.length && !aims[0].control.contains(control) && !control.contains(aims[0].control)) {
+    event.preventDefault();
+    vacated = [];
+    document.getElementById("moved").showPopover();
+  }
+});
