@@ -179,7 +179,7 @@ APP_SEAMS = (
     Seam(
         "app_in_transaction",
         "bot",
-        "codemojex.play.actions.miniapp.guesses:submit_many",
+        "codemojex.play.actions.miniapp.guesses:submit",
         "after",
         "the guess is written, but not committed",
     ),

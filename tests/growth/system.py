@@ -49,10 +49,6 @@ _BANNED_IDS = [player_id_at(index) for index in range(90, 95)]
 # After a start, the sweep passes over all stored updates once, a part in each round. That is not measured.
 _PLAYERS_PER_CATCH_UP_SWEEP = 20_000
 
-# These are the actions that no front end calls. The Mini App's route for guesses calls `submit_many` instead, with
-# the rate limit of `submit`.
-_UNREACHABLE_ACTIONS = {"miniapp.guesses.submit"}
-
 # The components that run no statement, at least while the queue server is available.
 _COMPONENTS_WITHOUT_QUERIES = {"answers", "change relay", "notice intake", "reassurance", "record", "shards"}
 
@@ -113,7 +109,7 @@ async def measure(database_url: str, queue_url: str, players: int, prepare: Prep
     run.missed += [
         f"{advice} completes the action {name}"
         for name, action in _declared_actions()
-        if action.apply not in called_actions and name not in _UNREACHABLE_ACTIONS
+        if action.apply not in called_actions
     ]
     run.missed += [f"{advice} calls {route.name}" for route in ROUTES if route not in stage.routes]
     run.missed += [

@@ -20,6 +20,7 @@ from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.rooms import games
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room
+from codemojex.store.pipelining import Phase, together
 
 # For this long after a group's game ends, emojis that fit its keyboard are treated as a late guess, not as chatter.
 _LATE_GUESS_WINDOW = timedelta(seconds=10)
@@ -132,8 +133,8 @@ def submit_overheard(ctx: Context, message: TypedText) -> SubmittedGuess | None:
             raise WrongLength(len(near_guess), game.places)
         return None
     code = "".join(reading.symbols)
-    if reading.with_words and (message.forwarded or routing.was_guessed(ctx.tx, game.id, code)):
-        return None  # the message quotes a guess instead of making one
+    if reading.with_words and (message.forwarded or _is_quote(ctx, message, game, code)):
+        return None
     return _submit(ctx, replace(message, text=code))
 
 
@@ -163,10 +164,10 @@ def is_new_guess(ctx: Context, message: TypedText, sent_at: datetime) -> bool:
         pinned_symbols = merge(symbols, pins, game.keyboard)
     except GuessRefused:
         return is_private
-    # Other players' guesses are hidden outside a group, so the answer there must not depend on them.
-    player_id = ctx.actor.id if is_private else None
     codes = {"".join(symbols), "".join(pinned_symbols)}
-    return not any(routing.was_guessed(ctx.tx, game.id, code, player_id) for code in codes)
+    if is_private:  # other players' guesses are hidden outside a group, so the answer must not depend on them
+        return not any(routing.was_guessed_by(ctx.tx, ctx.actor.id, game.id, code) for code in codes)
+    return not any(routing.were_guessed(ctx.tx, [(game.id, code) for code in codes]))
 
 
 def _was_admitted_with(ctx: Context, message: TypedText, symbols: tuple[str, ...]) -> bool:
@@ -187,11 +188,27 @@ def _submit(ctx: Context, message: TypedText, game_id: int | None = None) -> Sub
         thread_id = ctx.actor.thread_id if ctx.actor.private else room.thread_id
     pins = ctx.pinned(game)
     symbols = read_guess(_as_emojis(message, game, pins), pins, game.keyboard)
+    if not ctx.actor.private:
+        _note_code(ctx, message, game, "".join(symbols))
     source = Source(ctx.actor.chat.id, message.message_id, ctx.at, thread_id, message.update_id)
     receipt = ctx.session.guesses.submit(game, ctx.player_in(game), symbols, source)
     if not receipt.duplicate:
         ctx.effects.guesses.append(receipt.item)
     return SubmittedGuess(symbols, receipt)
+
+
+def _is_quote(ctx: Context, message: TypedText, game: GameView, code: str) -> bool:
+    """Return whether a group has already guessed ``code``, or has sent it earlier in this batch."""
+    _note_code(ctx, message, game, code)
+    was_guessed = together(routing.were_guessed, ctx.tx, (game.id, code), Phase.COMPARE)
+    return was_guessed or not _note_code(ctx, message, game, code)
+
+
+def _note_code(ctx: Context, message: TypedText, game: GameView, code: str) -> bool:
+    """Note that a message has sent ``code`` to a game, and return whether no earlier message is known to have."""
+    sent_codes, key, update_id = ctx.session.cache.sent_codes, (game.id, code), message.update_id or 0
+    sent_codes[key] = min(sent_codes.get(key, update_id), update_id)
+    return sent_codes[key] == update_id
 
 
 def _parse_words(message: TypedText, game: GameView, pins: Slots) -> Reading:

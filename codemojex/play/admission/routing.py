@@ -1,4 +1,4 @@
-"""Decide which game a guess belongs to, for both single guesses and batches."""
+"""Decide which game a guess belongs to."""
 
 from __future__ import annotations
 
@@ -85,12 +85,20 @@ def classify_intent(symbols: Sequence[str], keyboard: Keyboard) -> Intent:
     return Intent.GUESS if len(symbols) == keyboard.places else Intent.PARTIAL
 
 
-def was_guessed(tx: Connection, game_id: int, symbols: str, player_id: int | None = None) -> bool:
-    """Return whether a player, by default any player, has made this guess in the game."""
-    guess_exists = exists().where(guesses.c.game_id == game_id, guesses.c.symbols == symbols)
-    if player_id is not None:
-        guess_exists = guess_exists.where(guesses.c.player_id == player_id)
-    return bool(tx.execute(select(guess_exists)).scalar_one())
+def was_guessed_by(tx: Connection, player_id: int, game_id: int, code: str) -> bool:
+    """Return whether a player has made this guess in the game."""
+    conditions = guesses.c.game_id == game_id, guesses.c.player_id == player_id, guesses.c.symbols == code
+    return bool(tx.execute(select(exists().where(*conditions))).scalar_one())
+
+
+def were_guessed(tx: Connection, codes: list[tuple[int, str]]) -> list[bool]:
+    """Return, for each game id and code, whether any player has guessed that code in that game."""
+    query = select(guesses.c.game_id, guesses.c.symbols).where(
+        in_list(guesses.c.game_id, "games"), in_list(guesses.c.symbols, "codes")
+    )
+    params = {"games": {game_id for game_id, _ in codes}, "codes": {code for _, code in codes}}
+    found = set(map(tuple, tx.execute(query.distinct(), params)))
+    return [each in found for each in codes]
 
 
 def admitted_code(tx: Connection, chat_id: int, message_id: int) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass, field
 from datetime import datetime
+from functools import cached_property
 
 from sqlalchemy import Connection
 
@@ -20,7 +21,7 @@ from codemojex.play.people.access import Gate
 from codemojex.play.people.players import Person, Player
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Session:
     """The state of one attempt at a transaction. `Runner.transact` creates it.
 
@@ -39,7 +40,7 @@ class Session:
     effects: Effects = field(default_factory=Effects)
     cache: ReadCache = field(default_factory=ReadCache)
 
-    @property
+    @cached_property
     def guesses(self) -> Guesses:
         """The `Guesses` instance that admits guesses in this transaction."""
         return Guesses(self.tx, self.now, self.rules.mint, self.rules.limits, self.rules.tz)

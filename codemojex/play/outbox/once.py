@@ -9,8 +9,9 @@ from typing import Any
 from sqlalchemy import Connection, bindparam, delete, select
 
 from codemojex.game.calendar import at_minute, day_end, local_day
+from codemojex.store.pipelining import together
 from codemojex.store.schema import told_once
-from codemojex.store.statements import upsert
+from codemojex.store.statements import in_list, upsert
 
 # Subjects that are recorded once for each player in a group; see `subject_for`.
 PER_PLAYER_SUBJECTS = ("edited", "disguise")
@@ -43,7 +44,13 @@ def record_if_new_today(tx: Connection, chat_id: int, subject: str, now: datetim
 
 def is_recorded(tx: Connection, chat_id: int, subject: str) -> bool:
     """Return whether `record_if_new` has been called for this ``chat_id`` and ``subject``."""
-    return tx.execute(_SELECT_SUBJECT, {"chat": chat_id, "subject": subject}).first() is not None
+    return together(_are_recorded, tx, (chat_id, subject))
+
+
+def _are_recorded(tx: Connection, keys: list[tuple[int, str]]) -> list[bool]:
+    params = {"chats": {chat_id for chat_id, _ in keys}, "subjects": {subject for _, subject in keys}}
+    found = set(map(tuple, tx.execute(_SELECT_RECORDS, params)))
+    return [key in found for key in keys]
 
 
 def recorded_subjects(tx: Connection, chat_id: int) -> set[str]:
@@ -69,7 +76,9 @@ def _insert_once(dialect: str) -> Any:
 
 _SELECT_SUBJECTS = select(told_once.c.subject).where(told_once.c.chat_id == bindparam("chat"))
 
-_SELECT_SUBJECT = _SELECT_SUBJECTS.where(told_once.c.subject == bindparam("subject"))
+_SELECT_RECORDS = select(told_once.c.chat_id, told_once.c.subject).where(
+    in_list(told_once.c.chat_id, "chats"), in_list(told_once.c.subject, "subjects")
+)
 
 _DELETE_OTHER_DAY = delete(told_once).where(
     told_once.c.chat_id == bindparam("chat"),

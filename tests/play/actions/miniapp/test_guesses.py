@@ -113,9 +113,9 @@ async def test_a_batch_judges_each_guess_on_its_own(app):
         AppGuess(CY, game_id, "four", NEAR),
     ]
 
-    short, first, again, *refused = await app.batch(guesses.submit_many, batch)
+    short, first, again, *refused = await app.batch(guesses.submit_in_order, batch)
     await app.store.transact(lambda tx: set_maintenance(tx, T0))
-    closed = await app.batch(guesses.submit_many, batch)
+    closed = await app.batch(guesses.submit_in_order, batch)
 
     assert [type(each) for each in (short, *refused)] == [
         WrongLength,
@@ -130,19 +130,19 @@ async def test_a_batch_judges_each_guess_on_its_own(app):
     assert [player.id for player in await rows(app.store, schema.players)] == [ADA.id]
 
 
-async def test_a_batch_takes_as_many_statements_as_one_guess(app, statements):
+async def test_a_batch_takes_as_many_statements_as_two_guesses(app, statements):
     actors = [Actor.for_app(Person(id, "Player")) for id in range(1, 7)]
     batch = [AppGuess(actor, await app.solo(actor), "key", NEAR) for actor in actors]
     gate = await app.runner.load_gate()
 
-    with statements(app.store) as one:
-        await app.runner.transact(lambda session: guesses.submit_many(session, batch[:1]), gate)
+    with statements(app.store) as two:
+        await app.runner.transact(lambda session: guesses.submit_in_order(session, batch[:2]), gate)
     with statements(app.store) as many:
-        await app.runner.transact(lambda session: guesses.submit_many(session, batch[1:]), gate)
+        await app.runner.transact(lambda session: guesses.submit_in_order(session, batch[2:]), gate)
 
     assert len(app.dispatched.guesses) == len(actors)
-    assert one == many
-    assert len(many) == 6
+    assert two == many
+    assert len(many) == (7 if app.store.file is None else 6)  # PostgreSQL locks the players first
 
 
 async def test_pins_do_not_change_an_app_guess(app):
