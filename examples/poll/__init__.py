@@ -1,0 +1,1 @@
+"""A poll bot to copy, and a launcher that runs it against the simulated Telegram."""
