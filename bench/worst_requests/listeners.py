@@ -139,7 +139,7 @@ async def _metrics_requests(stack: contextlib.AsyncExitStack, game: Game) -> lis
     collect_metrics = partial(metrics.of_queue, game.app.queue.queue(game.app.settings.guess_queue))
     emq_port = await stack.enter_async_context(prometheus.serving(0, collect_metrics))
     requests = [Request("metrics", port, "GET", path) for path in ("/live", "/ready", "/metrics")]
-    return [*requests, Request("emq metrics", emq_port, "GET", "/metrics", query={"name[]": "emq_jobs"})]
+    return [*requests, Request("emq metrics", emq_port, "GET", "/metrics")]
 
 
 async def _console_requests(stack: contextlib.AsyncExitStack, game: Game) -> list[Request]:

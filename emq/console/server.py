@@ -157,8 +157,7 @@ class _Console:
             await exchange.send(401, message, {**PLAIN_TEXT_HEADERS, "WWW-Authenticate": "Bearer"})
             return
         try:
-            from ..monitoring.prometheus import _response  # these need an optional dependency
-            from ..prometheus import registry
+            from ..monitoring.prometheus import answer_scrape  # needs an optional dependency
         except ImportError as error:
             raise Refusal(HTTPStatus.NOT_IMPLEMENTED, "/metrics needs emq's `prometheus` extra.") from error
         try:
@@ -168,7 +167,7 @@ class _Console:
             raise Refusal(
                 HTTPStatus.SERVICE_UNAVAILABLE, f"Cannot read the queues: {reason_of(error)}"
             ) from error
-        await exchange.send(*_response(exchange, registry(lambda: metrics)))
+        await answer_scrape(exchange, metrics)
 
     async def _respond_with_page(self, exchange: Exchange, request: Request) -> None:
         try:

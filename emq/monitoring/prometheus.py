@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import gzip
 import logging
 import re
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterator
 from http import HTTPStatus
 from typing import Any
 
-from prometheus_client import CollectorRegistry, ProcessCollector, make_wsgi_app
+from prometheus_client import CollectorRegistry, ProcessCollector
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
+from prometheus_client.exposition import choose_encoder, gzip_accepted
 from prometheus_client.registry import Collector
 
 from ..http import server
@@ -49,27 +51,22 @@ async def serving(
         except Exception as error:
             log.warning("cannot collect metrics: %r", error, extra={"event_key": "emq.metrics.scrape_failed"})
             raise Refusal(HTTPStatus.INTERNAL_SERVER_ERROR, "cannot collect metrics; see the log") from error
-        await exchange.send(*_response(exchange, registry(lambda: metrics)))
+        await answer_scrape(exchange, metrics)
 
     async with server.serving(handle, host, port, Budget(MAX_CONNECTIONS), {}) as bound_port:
         yield bound_port
 
 
-def _response(exchange: server.Exchange, metrics: CollectorRegistry) -> tuple[int, bytes, dict[str, str]]:
-    """Return the status, body and headers from prometheus-client's WSGI app, which negotiates the format."""
-    responses: list[tuple[int, dict[str, str]]] = []
-    environ = {
-        "REQUEST_METHOD": exchange.method,
-        "PATH_INFO": exchange.url.path,
-        "QUERY_STRING": exchange.url.query,
-        "HTTP_ACCEPT": sanitize_accept_header(exchange.headers.get("accept", "")),
-        "HTTP_ACCEPT_ENCODING": exchange.headers.get("accept-encoding", ""),
-    }
-    chunks = make_wsgi_app(metrics)(
-        environ, lambda line, headers: responses.append((int(line[:3]), dict(headers)))
-    )
-    [(status, headers)] = responses
-    return status, b"".join(chunks), headers
+async def answer_scrape(exchange: server.Exchange, metrics: Iterable[Metric]) -> None:
+    """Send these metrics and the process's own, in the format and with the compression that the request accepts."""
+    if exchange.method != "GET":
+        await exchange.send(HTTPStatus.METHOD_NOT_ALLOWED, b"", {"Allow": "GET"})
+        return
+    encode, content_type = choose_encoder(sanitize_accept_header(exchange.headers.get("accept", "")))
+    body, headers = encode(registry(lambda: metrics)), {"Content-Type": content_type}
+    if gzip_accepted(exchange.headers.get("accept-encoding", "")):
+        body, headers["Content-Encoding"] = gzip.compress(body), "gzip"
+    await exchange.send(HTTPStatus.OK, body, headers)
 
 
 def sanitize_accept_header(header: str) -> str:

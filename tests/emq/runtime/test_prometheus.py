@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Iterable
 from urllib.request import urlopen
 
+import aiohttp
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
@@ -70,3 +71,22 @@ async def test_port_in_use_raises_a_clear_error() -> None:
         with pytest.raises(MalformedArgument, match=f"cannot listen on 127.0.0.1:{port}"):
             async with prometheus.serving(port, collect):
                 pass
+
+
+async def test_scrape_chooses_the_format_and_the_compression() -> None:
+    async def collect() -> Iterable[Metric]:
+        return metrics.of_worker("mail", WorkerStats(completed=3))
+
+    headers = {"Accept": "application/openmetrics-text", "Accept-Encoding": "gzip"}
+    async with (
+        prometheus.serving(0, collect) as port,
+        aiohttp.ClientSession(f"http://127.0.0.1:{port}") as http,
+    ):
+        async with http.get("/metrics", headers=headers) as response:
+            lines = (await response.text()).splitlines()
+        async with http.post("/metrics") as refusal:
+            assert refusal.status == 405
+
+    assert (response.content_type, response.headers["Content-Encoding"]) == tuple(headers.values())
+    assert "# TYPE emq_worker_jobs counter" in lines
+    assert lines[-1] == "# EOF"
