@@ -189,7 +189,7 @@ reference: site ## Build the site, and point build/reference/index.html to its A
 	@echo '<meta http-equiv="refresh" content="0; url=../site/docs/api/index.html">' > build/reference/index.html
 
 audit-deps: $(VENV)/tests ## Check the pinned dependencies for known vulnerabilities.
-	@$(BIN)/python .ci/audit_deps.py requirements.txt requirements-dev.txt
+	@$(BIN)/python .ci/audit_deps.py
 
 check-wheels: $(VENV)/tests ## Check that the pins are complete and have wheels for each supported Python, on Linux and Apple silicon.
 	@$(BIN)/python .ci/check_wheels.py requirements.txt requirements-dev.txt --python $(SUPPORTED_PYTHONS)

@@ -67,90 +67,50 @@ def test_every_project_dependency_is_satisfied_by_a_pin(file):
 
 
 @contextmanager
-def _registry(status: int, answer: object) -> Iterator[tuple[str, list[tuple[str, str | None]]]]:
-    """Run a fake registry with a fixed response. Yield its address and the list of requests it receives."""
-    asked: list[tuple[str, str | None]] = []
+def _advisories(vulnerable_version: str) -> Iterator[str]:
+    """Serve the OSV API, with one advisory for this version of any package. Yield the API's URL."""
 
     class Handler(BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            asked.append((self.path, self.headers["Authorization"]))
-            body = answer if isinstance(answer, bytes) else json.dumps(answer).encode()
-            self.send_response(status)
-            self.send_header("Content-Length", str(len(body)))
+        def do_POST(self) -> None:
+            query = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+            fix = {"type": "ECOSYSTEM", "events": [{"fixed": "9.9"}]}
+            advisory = {"id": "PYSEC-1", "affected": [{"package": query["package"], "ranges": [fix]}]}
+            self.send_response(200)
             self.end_headers()
-            self.wfile.write(body)
+            self.wfile.write(
+                json.dumps({"vulns": [advisory] * (query["version"] == vulnerable_version)}).encode()
+            )
 
-        def log_message(self, *_: object) -> None:
-            pass
-
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    try:
-        yield f"127.0.0.1:{server.server_port}/simple/", asked
-    finally:
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}"
         server.shutdown()
-        server.server_close()
 
 
 def _audit(url: str, folder: Path) -> subprocess.CompletedProcess[str]:
-    (folder / "pins.txt").write_text(
-        "# a comment\naiohttp==3.14.5\nuvloop==0.23.0; sys_platform != 'win32'\n"
-    )
-    return subprocess.run(
-        [sys.executable, str(ROOT / ".ci/audit_deps.py"), "pins.txt"],
-        env={"PATH": os.environ["PATH"], "PIP_INDEX_URL": url},
-        cwd=folder,
-        capture_output=True,
-        text=True,
-        timeout=200,
-        check=False,
-    )
+    (folder / "requirements.txt").write_text("# a comment\naiohttp==1.0\nuvloop==2.0; python_version >= '3'")
+    (folder / "requirements-dev.txt").write_text("-r requirements.txt\nuvloop==3.0; python_version < '3'\n")
+    options = ["--vulnerability-service=osv", f"--osv-url={url}", f"--cache-dir={folder}"]
+    command = [sys.executable, ROOT / ".ci/audit_deps.py", *options]
+    return subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=200, check=False)
 
 
-VULNERABILITY = {"id": "PYSEC-1", "fixed_in": ["9.9"], "withdrawn": None}
-
-
-@pytest.mark.slow
-def test_dependency_audit_fails_on_a_vulnerability_and_names_the_fixed_version(tmp_path):
-    with _registry(
-        200, {"vulnerabilities": [VULNERABILITY, {**VULNERABILITY, "id": "PYSEC-2", "withdrawn": "2026"}]}
-    ) as (
-        address,
-        asked,
-    ):
-        run = _audit(f"http://me:hush-hush@{address}", tmp_path)
+@pytest.mark.thorough
+@pytest.mark.parametrize(("name", "version"), [("aiohttp", "1.0"), ("uvloop", "3.0")])
+def test_dependency_audit_fails_on_a_vulnerable_pin_for_any_system(tmp_path, name, version):
+    with _advisories(version) as url:
+        run = _audit(url, tmp_path)
 
     assert run.returncode == 1
-    assert "VULNERABLE aiohttp 3.14.5: PYSEC-1, fixed in 9.9" in run.stdout
-    assert "PYSEC-2" not in run.stdout
-    assert {path for path, _ in asked} == {"/pypi/aiohttp/3.14.5/json", "/pypi/uvloop/0.23.0/json"}
-    assert all(authorization is not None and authorization.startswith("Basic ") for _, authorization in asked)
-    assert "hush-hush" not in run.stdout + run.stderr
+    assert [name, version, "PYSEC-1", "9.9"] in map(str.split, run.stdout.splitlines())
 
 
-@pytest.mark.slow
-def test_dependency_audit_passes_without_known_vulnerabilities(tmp_path):
-    with _registry(200, {"vulnerabilities": []}) as (address, _):
-        run = _audit(f"http://{address}", tmp_path)
-    assert (run.returncode, run.stderr) == (0, "")
-    assert "2 pinned versions were looked up, 0 vulnerabilities" in run.stdout
+@pytest.mark.thorough
+def test_dependency_audit_passes_without_a_finding_and_says_if_it_had_no_data(tmp_path):
+    with _advisories("4.0") as url:
+        clean_run = _audit(url, tmp_path)
+    offline_run = _audit(url, tmp_path)
 
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("status", "answer"), [(404, b""), (200, b"<html>"), (200, {"info": {}}), (200, []), (503, b"")]
-)
-def test_dependency_audit_is_skipped_if_the_registry_has_no_vulnerability_data(tmp_path, status, answer):
-    with _registry(status, answer) as (address, _):
-        run = _audit(f"http://{address}", tmp_path)
-    assert (run.returncode, run.stderr) == (0, "")
-    assert run.stdout.startswith("dependencies were not audited: the registry")
-    assert address.partition("/")[0] not in run.stdout
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("url", ["http://127.0.0.1:1/simple", "file:///nowhere/simple"])
-def test_dependency_audit_is_skipped_if_the_registry_is_unreachable(tmp_path, url):
-    run = _audit(url, tmp_path)
-    assert (run.returncode, run.stderr) == (0, "")
-    assert run.stdout.startswith("dependencies were not audited: ")
+    assert (clean_run.returncode, clean_run.stdout) == (0, "No known vulnerabilities found\n")
+    assert offline_run.returncode == 0
+    assert offline_run.stdout.startswith("dependencies were not audited: ")
