@@ -20,6 +20,7 @@ BUILT  job:<id>:dependencies string how many children it still waits for
        wake:emq     list    one token if a job became ready
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        de:<dedup>   string  its natural key, which it takes again if that is free
+       journal:jobs:<minute> hash how many of a task's jobs that died in that minute have been requeued
 REPLY  1                    requeued
        0                    no row
        EMQSTATE             it is not dead
@@ -32,8 +33,25 @@ local id = ARGV[1]
 -- include: branded
 -- include: claimable
 -- include: counter
+-- include: task_of
 
-local job = redis.call('HMGET', row, 'attempts', 'group', 'dedup', 'abandoned')
+-- Record the requeue beside the worker's report of this death, so that the health checks can discount that death.
+-- The report arrives with a heartbeat, which may be in the next minute. Reports expire after a few minutes.
+local function note_requeue(dead_at)
+  local task
+  for later = 0, 1 do
+    local report = base .. 'journal:jobs:' .. string.format('%d', math.floor(dead_at / 60000) + later)
+    if redis.call('EXISTS', report) == 1 then
+      task = task or string.sub(task_of(row) or '', 1, 200) -- workers shorten names in the same way
+      local counts = redis.call('HMGET', report, 'dead ' .. task, 'requeued ' .. task)
+      if tonumber(counts[1] or '0') > tonumber(counts[2] or '0') then
+        return redis.call('HINCRBY', report, 'requeued ' .. task, 1)
+      end
+    end
+  end
+end
+
+local job = redis.call('HMGET', row, 'attempts', 'group', 'dedup', 'abandoned', 'dead_at')
 local attempts, group, dedup = job[1], job[2], job[3]
 if not attempts then
   return 0
@@ -64,4 +82,5 @@ end
 redis.call('HSET', row, 'state', 'pending', 'uncounted', attempts)
 redis.call('HDEL', row, 'last_error', 'traceback', 'dead_at', 'excused')
 redis.call('ZREM', dead, id)
+pcall(note_requeue, job[5])
 return 1

@@ -76,12 +76,16 @@ class Backlog(NamedTuple):
 
 
 class Jobs(NamedTuple):
-    """The numbers of a task's jobs that completed, failed their first attempt, died, and were postponed."""
+    """The numbers of a task's jobs that completed, failed their first attempt, died, and were postponed.
+
+    ``requeued`` is how many of the dead ones have been requeued since.
+    """
 
     completed: int = 0
     failed: int = 0
     dead: int = 0
     postponed: int = 0
+    requeued: int = 0
 
 
 class Streak(NamedTuple):

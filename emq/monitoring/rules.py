@@ -519,7 +519,9 @@ def _failure_of(facts: Facts, task: TaskRow) -> str | None:
             return f"its last {streak.runs:,} runs failed"
     minutes = facts.recent.get(task.name, ())
     total, latest = _add(minutes), _add(minutes[:2])
-    if total.dead >= t.FAILED_RUNS and _many_died(total) and _many_died(latest):
+    # If the task succeeds again, a job that was requeued counts only by the outcome of its new run.
+    standing = [*map(_without_requeued, minutes)] if task.last_run.outcome == "completed" else minutes
+    if _add(standing).dead >= t.FAILED_RUNS and _many_died(_add(standing)) and _many_died(_add(standing[:2])):
         return f"{total.dead:,} of its last {total.dead + total.completed:,} jobs died"
     bad_minutes = sum(map(_most_failed, minutes))
     if total.failed >= t.FAILED_RUNS and bad_minutes * MINUTE_MS > t.LASTING_MS and _most_failed(latest):
@@ -529,6 +531,10 @@ def _failure_of(facts: Facts, task: TaskRow) -> str | None:
 
 def _add(minutes: Sequence[Jobs]) -> Jobs:
     return Jobs(*map(sum, zip(*minutes, strict=True)))
+
+
+def _without_requeued(jobs: Jobs) -> Jobs:
+    return jobs._replace(dead=jobs.dead - jobs.requeued)
 
 
 def _many_died(jobs: Jobs) -> bool:

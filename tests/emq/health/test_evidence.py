@@ -343,3 +343,30 @@ async def test_an_account_that_may_only_read_sees_no_refusal(own_real_server):
         status = await Status.read([conn.queue("mail")])
 
     assert (status.findings, status.is_complete) == ([], True)
+
+
+@pytest.mark.parametrize("task", ["send", ""], ids=["a task", "a raw handler"])
+async def test_a_fixed_task_stops_failing_once_its_requeued_jobs_have_run(jobs, task):
+    async def problems_after(handler):
+        await emq.Worker(jobs, handler, options=emq.WorkerOptions(max_attempts=1)).run(until_empty=True)
+        return await problems(jobs)
+
+    async def broken(job):
+        raise ConnectionError
+
+    async def fixed(job):
+        pass
+
+    calls = [call(task) if task else (emq.mint("JOB"), "raw") for _ in range(30)]
+    ids, failing = [id for id, _ in calls], [("failing_task", task)]
+    await jobs.enqueue_many(calls)
+    assert await problems_after(broken) == failing
+
+    # Requeuing is no cure in itself, and neither is a success beside many jobs that are still dead.
+    await jobs.dead_letters.requeue_many(ids)
+    assert await problems_after(broken) == failing
+    await jobs.dead_letters.requeue_many(ids[:20])
+    assert await problems_after(fixed) == failing
+
+    await jobs.dead_letters.requeue_many(ids[20:])
+    assert await problems_after(fixed) == []
