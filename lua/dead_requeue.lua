@@ -33,23 +33,7 @@ local id = ARGV[1]
 -- include: branded
 -- include: claimable
 -- include: counter
--- include: task_of
-
--- Record the requeue beside the worker's report of this death, so that the health checks can discount that death.
--- The report arrives with a heartbeat, which may be in the next minute. Reports expire after a few minutes.
-local function note_requeue(dead_at)
-  local task
-  for later = 0, 1 do
-    local report = base .. 'journal:jobs:' .. string.format('%d', math.floor(dead_at / 60000) + later)
-    if redis.call('EXISTS', report) == 1 then
-      task = task or string.sub(task_of(row) or '', 1, 200) -- workers shorten names in the same way
-      local counts = redis.call('HMGET', report, 'dead ' .. task, 'requeued ' .. task)
-      if tonumber(counts[1] or '0') > tonumber(counts[2] or '0') then
-        return redis.call('HINCRBY', report, 'requeued ' .. task, 1)
-      end
-    end
-  end
-end
+-- include: note_requeue
 
 local job = redis.call('HMGET', row, 'attempts', 'group', 'dedup', 'abandoned', 'dead_at')
 local attempts, group, dedup = job[1], job[2], job[3]
@@ -82,5 +66,5 @@ end
 redis.call('HSET', row, 'state', 'pending', 'uncounted', attempts)
 redis.call('HDEL', row, 'last_error', 'traceback', 'dead_at', 'excused')
 redis.call('ZREM', dead, id)
-pcall(note_requeue, job[5])
+pcall(note_requeue, base, row, job[5])
 return 1

@@ -50,8 +50,7 @@ REPLY  1                    removed or cancelled
 FULL   runs: it serves existing work
 ]]
 local row, base = KEYS[1], KEYS[2]
-local id, dedup, remember, task, database = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
-local expected = ARGV[6]
+local id, dedup, remember, task, database, expected = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
 
 -- include: number
 -- include: withdraw

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Awaitable, Callable, Sequence
+from collections import Counter
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from datetime import UTC, datetime
 from typing import Annotated
 
@@ -40,6 +41,7 @@ from .shell import (
     print_result,
     program,
     show_progress,
+    will_ask,
 )
 
 _SECONDS_PER_UNIT = {"s": 1, "m": 60, "h": 3_600, "d": 86_400}
@@ -126,10 +128,14 @@ def remove(
     ids = [extract_job_id(id) for id in ids or ()]
     if not any(map(is_valid, ids)):
         echo("emq: to select jobs by their task, use --task NAME", err=True)
-    confirm(f"Permanently delete {format_count(len(ids), 'job')} from {queue}?", yes)
-    _raise_if_failed(
-        on(url, lambda conn: _apply_to_jobs(ids, Admin(conn, queue).remove, "removed", as_json), queue)
+    shown = _confirm_states(
+        queue, ids, url, yes, f"Permanently delete {format_count(len(ids), 'job')} from {queue}?"
     )
+
+    async def delete(conn: Connector) -> list[str]:
+        return await _apply_to_jobs(ids, shown, Admin(conn, queue)._remove, "removed", as_json)
+
+    _raise_if_failed(on(url, delete, queue))
 
 
 def _remove_task(queue: str, task: str, delayed: bool, url: str, yes: bool, as_json: bool) -> None:
@@ -191,12 +197,27 @@ def cancel(
     yes: Yes = False,
     as_json: Json = False,
 ) -> None:
-    """Cancel jobs, including any running handlers."""
+    """Cancel jobs.
+
+    A running async task or process is interrupted. A def task in a thread runs on until it returns or checks its lease.
+    """
     ids = [extract_job_id(id) for id in ids]
-    confirm(f"Cancel {format_count(len(ids), 'job')} in {queue}?", yes)
-    _raise_if_failed(
-        on(url, lambda conn: _apply_to_jobs(ids, conn.queue(queue).cancel, "cancelled", as_json), queue)
-    )
+    shown = _confirm_states(queue, ids, url, yes, f"Cancel {format_count(len(ids), 'job')} in {queue}?")
+
+    async def cancel_jobs(conn: Connector) -> list[str]:
+        return await _apply_to_jobs(ids, shown, conn.queue(queue)._cancel, "cancelled", as_json)
+
+    _raise_if_failed(on(url, cancel_jobs, queue))
+
+
+def _confirm_states(queue: str, ids: list[str], url: str, yes: bool, question: str) -> dict[str, State]:
+    """Show the states of some jobs, and ask ``question``. Return those states, or none if nobody was asked."""
+    if not will_ask(yes):
+        return {}
+    states = on(url, lambda conn: Admin(conn, queue).states(ids))
+    counts = ", ".join(f"{count:,} {state}" for state, count in Counter(states).items())
+    confirm(f"{question} ({counts})", yes)
+    return dict(zip(ids, states, strict=True))
 
 
 def cancel_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
@@ -475,16 +496,23 @@ async def _report_dead_children(conn: Connector, queue: str, parents: list[str])
 
 
 async def _apply_to_jobs(
-    ids: Sequence[str], action: Callable[[str], Awaitable[None]], outcome: str, as_json: bool
+    ids: Sequence[str],
+    shown: Mapping[str, State],
+    action: Callable[..., Awaitable[None]],
+    outcome: str,
+    as_json: bool,
 ) -> list[str]:
-    """Remove or cancel each job by calling ``action``. Print each success, and return a message for each failure."""
+    """Remove or cancel each job by calling ``action``, unless it has left the state that was ``shown``.
+
+    Print each success, and return a message for each failure.
+    """
     failures = []
     for id in ids:
         try:
-            await action(id)
+            await action(id, expected=shown.get(id, ""))
             print_result(as_json, f"{id} {outcome}", {"id": id}, outcome)
         except (Gone, WrongState) as error:
-            failure_outcome = "gone" if isinstance(error, Gone) else "dead"
+            failure_outcome = "gone" if isinstance(error, Gone) else "changed" if shown else "dead"
             failures.append(_report_failure(as_json, str(error), id, failure_outcome))
     return failures
 

@@ -259,8 +259,13 @@ def confirm(question: str, yes: bool, *, always: bool = False) -> None:
 
     If stdin is not a terminal, the question is skipped unless ``always`` is set.
     """
-    if not yes and (always or sys.stdin.isatty()):
+    if will_ask(yes) or (always and not yes):
         typer.confirm(question, abort=True, err=True)
+
+
+def will_ask(yes: bool) -> bool:
+    """Return whether `confirm` asks its question."""
+    return not yes and sys.stdin.isatty()
 
 
 def echo(line: object, *, err: bool = False) -> None:

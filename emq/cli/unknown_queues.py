@@ -1,4 +1,4 @@
-"""Finds the queues that a command names but the server does not know. Such a queue looks empty and healthy."""
+"""Finds the queue that a command meant. A misspelt queue looks healthy, and a job in another queue looks finished."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from difflib import get_close_matches
 from ..errors import EmqError
 from ..keys import Keyspace
 from ..queue.connector import Connector
+from ..queue.search import locate
 
 SEARCH_TIMEOUT_S = 2.0
 """How long to scan a large database for the queue that was meant."""
@@ -37,6 +38,15 @@ async def describe_unknown(conn: Connector, queues: Iterable[str]) -> list[str]:
             advice = "That database has no other queue, so check the server and database number in the URL."
         warnings.append(f"queue {name} is unknown on this server: it has no jobs or workers. {advice}")
     return warnings
+
+
+async def queues_with_job(conn: Connector, id: str) -> list[str]:
+    """Return the names of the queues that have a job, or none if the server cannot be searched quickly."""
+    with contextlib.suppress(EmqError, TimeoutError):
+        async with asyncio.timeout(SEARCH_TIMEOUT_S):
+            states = await locate([conn.queue(name) async for name in conn.queues()], id)
+            return sorted(name for name, state in states.items() if state)
+    return []
 
 
 async def _is_known(conn: Connector, queue: str) -> bool:

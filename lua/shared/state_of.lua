@@ -1,7 +1,10 @@
 -- Return the state of a job, according to the set that holds it. `state` and `group` are the fields of its row.
 local function state_of(base, id, state, group)
-  if state == 'completed' or state == 'cancelled' then
-    return state
+  if state == 'completed' then
+    return 'completed'
+  end
+  if state == 'cancelled' then
+    return 'cancelled'
   end
   if redis.call('ZSCORE', base .. 'pending', id) then
     return 'pending'
@@ -18,5 +21,8 @@ local function state_of(base, id, state, group)
   if redis.call('ZSCORE', base .. 'dead', id) then
     return 'dead'
   end
-  return state == 'awaiting_children' and state or 'unknown'
+  if state == 'awaiting_children' then
+    return 'awaiting_children'
+  end
+  return 'unknown'
 end

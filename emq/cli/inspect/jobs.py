@@ -20,7 +20,7 @@ from ...monitoring.fleet import Start, read_starts
 from ...monitoring.previews import JSON_LOG_BYTES, PAGE_LOG_BYTES, Previews
 from ...queue.admin import LOG_LINE_LIMIT, Admin
 from ...queue.connector import Connector
-from ...queue.search import Search, extract_job_id
+from ...queue.search import Search, extract_job_id, read_due_ms
 from ...queue.views import JobRow, State
 from ..shell import (
     DEFAULT_URL,
@@ -35,12 +35,13 @@ from ..shell import (
     read_from,
     show,
 )
+from ..unknown_queues import queues_with_job
 from .rows import FIELD_CHARS, REASON_CHARS, Number, print_rows
 
 _MAX_PEEKED_IDS = 20_000
 """The maximum number of IDs that `emq peek` reads across all lanes."""
 
-_FIELD_LABELS = {"remembered_ms": "remembered", "started_ms": "running since"}
+_FIELD_LABELS = {"remembered_ms": "remembered", "started_ms": "running since", "due_ms": "due"}
 
 _FAILURE_PREFIX = re.compile(r"^([0-9]{1,20}) ([0-9]+)", re.MULTILINE)
 
@@ -184,6 +185,8 @@ def job(
             f"{program()} browse {queue} STATE --task {shlex.quote(text(id))}"
         )
 
+    other_queues: list[str] = []
+
     async def read(conn: Connector) -> tuple[dict[str, object], int]:
         previews = Previews(conn.queue(queue))
         state, row = await Admin(conn, queue).state(id), await previews.job(id)
@@ -200,6 +203,10 @@ def job(
         }
         if state is State.ACTIVE and (start := (await read_starts(conn.queue(queue))).get(id)):
             details |= start._asdict()
+        if state is State.SCHEDULED and (due_ms := await read_due_ms(conn.queue(queue), id)) is not None:
+            details["due_ms"] = due_ms
+        if state is State.ABSENT:
+            other_queues.extend(await queues_with_job(conn, id))
         if state in (State.COMPLETED, State.CANCELLED):
             details["remembered_ms"] = await conn.command("PTTL", Keyspace(queue).job(id))
         return details, log.total
@@ -219,7 +226,9 @@ def job(
     if log_lines > log_offset + LOG_LINE_LIMIT:
         echo(f"emq: the log has older lines: --log-offset {log_offset + LOG_LINE_LIMIT}", err=True)
     if details["state"] == State.ABSENT:
-        echo(f"emq: no job {id} in {queue}; it may have finished or been removed", err=True)
+        hints = [f"it is in {name}: {program()} job {name} {id}" for name in other_queues]
+        hint = "; ".join(hints) or "it may have finished or been removed"
+        echo(f"emq: no job {id} in {queue}; {hint}", err=True)
         raise typer.Exit(1)
 
 
@@ -232,6 +241,8 @@ def _format_field(name: str, value: object) -> str:
             return format_timestamp(int(str(value)))
         case "started_ms":
             return format_ago(int(str(value)))
+        case "due_ms":
+            return f"{format_ago(int(str(value)))}, at {format_timestamp(int(str(value)))} UTC"
         case "remembered_ms":
             return f"{format_age(int(str(value)))} more"
         case "history":

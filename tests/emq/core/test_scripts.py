@@ -82,6 +82,8 @@ def test_script_header_lists_every_key_that_the_body_builds(verb: str) -> None:
 @pytest.mark.parametrize("verb", VERBS)
 def test_script_header_lists_every_reply_that_the_body_returns(verb: str) -> None:
     head, code = header(verb), body(script_file_text(verb))
+    if "\nreturn state_of(" in code:  # that function's values are the script's replies
+        code += script_file_text("shared/state_of")
 
     errors = set(re.findall(r"error_reply\(['\"](\w+) ", code))
     values = {value.strip("'") for value in re.findall(r"return (-?\d+|'\w+')$", code, re.MULTILINE)}
