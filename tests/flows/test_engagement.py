@@ -105,7 +105,7 @@ async def test_the_command_prints_the_numbers_as_text_and_as_json(game, short_fo
     ada, *_ = [await start_daily(game, name) for name in ("Ada", "Bo", "Cy")]
     await game.pass_time(days=2)
     await play(ada)
-    settings = {"home": short_folder, "DATABASE_URL": game.app.settings.store_url}
+    settings = {"home": short_folder, "DATABASE_URL": game.app.settings.store_url, "DAILY_TZ": TZ}
 
     text, as_json = [
         (await asyncio.to_thread(run_codemojex, "stats", *flags, **settings)).stdout
@@ -113,11 +113,21 @@ async def test_the_command_prints_the_numbers_as_text_and_as_json(game, short_fo
     ]
 
     assert "returned after day               33%  (1 of 3 new players)\n" in text
+    assert "visitors in 24 hours               0\n" in text
+    days = json.loads(as_json)["days"]
+    assert [sum(day[key] for day in days) for key in ("people_who_guessed", "newcomers", "games")] == [
+        1,
+        3,
+        2,
+    ]
+    assert [line.split() for line in text.splitlines()[1:8]] == [[*map(str, day.values())] for day in days]
     assert "returned after week                -  " in text
     assert (
         json.loads(as_json).items()
         >= {
             "players": 3,
+            "players_today": 0,
+            "time_zone": TZ,
             "groups_this_week": 0,
             "dailies_this_week": 1,
             "returned_after_day": {"share": 0.333, "returned": 1, "new_players": 3},
