@@ -9,7 +9,7 @@ import typer
 
 from codemojex.cli import echo
 from codemojex.cli.arguments import require_utf8
-from codemojex.cli.transaction import read
+from codemojex.cli.transaction import with_store
 from codemojex.config.errors import CommandError
 
 if TYPE_CHECKING:
@@ -34,7 +34,7 @@ def find_one(name: str) -> FoundPlayer:
     """Return the only player whom ``name`` matches. A whole name or username is preferred to a part of one."""
     from codemojex.monitoring.queries.player_lookup import find_players
 
-    matches = read(lambda tx, _: find_players(tx, name, 2)) if name.strip() else []
+    matches = with_store(lambda store, _: find_players(store.read, name, 2)) if name.strip() else []
     candidates = [player for player in matches if player.is_named(name)] or matches
     if not candidates:
         raise NoSinglePlayer(f"No player matches {name!r}; search with `codemojex player find NAME`.")

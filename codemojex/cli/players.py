@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import re
 from collections.abc import Awaitable, Callable
 from datetime import datetime
 from typing import TYPE_CHECKING, Annotated, TypeVar
@@ -16,7 +15,7 @@ from codemojex.cli.arguments import JsonLines, Limit, Yes
 from codemojex.cli.common import Json, read_admin_settings
 from codemojex.cli.output import show_list, show_result
 from codemojex.cli.player_names import Name, PartialName, find_one, player_id
-from codemojex.cli.transaction import open_admin_database, read, transact
+from codemojex.cli.transaction import open_admin_database, read, transact, with_store
 from codemojex.config.errors import CommandError
 
 if TYPE_CHECKING:
@@ -35,7 +34,10 @@ def find(name: PartialName, limit: Limit = 50, as_json: JsonLines = False) -> No
     from codemojex.monitoring.queries.player_lookup import find_players
 
     show_list(
-        lambda rows: read(lambda tx, _: find_players(tx, name, rows)), limit, as_json, "No players match."
+        lambda rows: with_store(lambda store, _: find_players(store.read, name, rows)),
+        limit,
+        as_json,
+        "No players match.",
     )
 
 
@@ -46,10 +48,8 @@ def trace(name: PartialName, limit: Limit = 20, as_json: JsonLines = False) -> N
     Emojis and scores are left out, because they could reveal the code of an open game.
     """
     from codemojex.monitoring.queries.reports import player_guesses
-    from codemojex.play.people.players import is_known
 
-    is_id = re.fullmatch(r"[0-9]{1,18}", name) and read(lambda tx, _: is_known(tx, int(name)))
-    player = int(name) if is_id else find_one(name).id
+    player = find_one(name).id
     show_list(
         lambda rows: read(lambda tx, _: player_guesses(tx, player, rows)),
         limit,

@@ -5,7 +5,6 @@ import shlex
 
 import pytest
 
-from codemojex.monitoring.queries import player_lookup
 from codemojex.play.people import players
 from codemojex.play.people.players import Person
 from codemojex.store import schema
@@ -23,7 +22,7 @@ def _rows(done):
 
 
 async def test_find_ignores_case_and_accents_and_treats_wildcards_as_text(cli, store, monkeypatch):
-    monkeypatch.setattr(player_lookup, "_PAGE_SIZE", 2)
+    monkeypatch.setattr("codemojex.store.ranges.RANGE_SIZE", 2)
     names = ["Фёдор", "Straße", "İpek", "100%", "x_y", "Adam", "@ada"]
     await _add(store, ADA, *(Person(id, name) for id, name in enumerate(names, 1)))
 

@@ -3,19 +3,25 @@
 from __future__ import annotations
 
 import heapq
+import re
 import unicodedata
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from functools import partial
 
 from sqlalchemy import Connection, select
 
 from codemojex.play.people.access import stored_bans
 from codemojex.play.people.pseudonyms import mark_of
+from codemojex.store.ranges import Range, Read, in_range, ranges
 from codemojex.store.schema import AnyRow, players
 
 _PAGE_SIZE = 5_000
 _SELECT_PLAYERS = select(*players.c["id", "first_name", "last_name", "username", "seen_at", "banned_at"])
+
+_Match = tuple[bool, datetime, AnyRow]
+"""Whether the match is exact, when the player was last seen, and their row. The best match is the greatest."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,26 +57,52 @@ class Ban:
     banned_at: datetime
 
 
-def find_players(tx: Connection, query: str, limit: int) -> list[FoundPlayer]:
+def parse_id(text: str) -> int | None:
+    """Return the number in ``text`` if it has the form of a Telegram ID."""
+    return int(text) if re.fullmatch(r"\s*[0-9]{1,18}\s*", text, re.ASCII) else None
+
+
+def get_player(tx: Connection, id: int) -> FoundPlayer | None:
+    """Return the player with this id, if there is one."""
+    row = tx.execute(_SELECT_PLAYERS.where(players.c.id == id)).one_or_none()
+    return None if row is None else _found(row)
+
+
+async def find_players(read: Read, query: str, limit: int) -> list[FoundPlayer]:
     """Return the players whose name or username contains ``query``: exact matches first, then most recently seen.
 
-    An id or an ``@username`` must match exactly. Names are compared in Python, because SQLite folds only ASCII and
-    PostgreSQL's folding depends on its locale.
+    A player's id finds only that player, in one lookup. An ``@username`` must match exactly. A search for a name reads
+    every player, in short transactions. Names are compared in Python, because SQLite folds only ASCII and PostgreSQL's
+    folding depends on its locale.
     """
-    search_text = _normalize(query)
+    if (id := parse_id(query)) and (player := await read(partial(get_player, id=id))):
+        return [player]
+    text = _normalize(query)
+    best: list[_Match] = []
+    async for ids in ranges(read, players.c.id, after=0):  # forgotten players have negative ids
+        # Compare outside the transaction, because SQLite's checkpoint blocks writers while it waits for readers.
+        rows = await read(partial(_players_in, ids=ids))
+        best = heapq.nlargest(limit, [*best, *_matches(rows, text)])
+    return [_found(row) for _, _, row in best]
 
-    def matches() -> Iterator[tuple[bool, datetime, AnyRow]]:
-        for row in _all_players(tx):
-            name, username = _normalize(_full_name(row)), _normalize(row.username or "")
-            if search_text == str(row.id) or (username and search_text == f"@{username}"):
-                yield True, row.seen_at, row
-            elif not search_text.startswith("@") and (search_text in name or search_text in username):
-                yield search_text in (name, username), row.seen_at, row
 
-    return [
-        FoundPlayer(row.id, _full_name(row), row.username, row.seen_at, row.banned_at)
-        for _, _, row in heapq.nlargest(limit, matches())
-    ]
+def _players_in(tx: Connection, ids: Range) -> Sequence[AnyRow]:
+    return tx.execute(_SELECT_PLAYERS.where(in_range(players.c.id)), ids).all()
+
+
+def _matches(rows: Sequence[AnyRow], text: str) -> Iterator[_Match]:
+    for row in rows:
+        _, first_name, last_name, username, seen_at, _ = row  # several times as fast as reading attributes
+        username = _normalize(username) if username else ""
+        if text.startswith("@"):
+            if username and text[1:] == username:
+                yield True, seen_at, row
+        elif text in (name := _normalize(f"{first_name} {last_name or ''}")) or text in username:
+            yield text in (name, username), seen_at, row
+
+
+def _found(row: AnyRow) -> FoundPlayer:
+    return FoundPlayer(row.id, _full_name(row), row.username, row.seen_at, row.banned_at)
 
 
 def list_bans(tx: Connection, key: bytes | None, limit: int) -> list[Ban]:
