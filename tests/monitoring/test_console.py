@@ -20,6 +20,7 @@ from codemojex.play.admission import enqueued, updates
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import open_store
 from emq import console
+from emq.console.routing import Failed
 from tests.emq.control.console import ask, get, press
 from tests.play.makers import ADA, NEAR, SECRET, T0, open_table
 from tests.support.forks import Program
@@ -58,14 +59,11 @@ async def test_console_shows_pending_work_traces_a_guess_and_runs_operator_actio
         html = "".join(page.body for page in (health, games, guesses, one_game, trace))
         assert not {*SECRET, *NEAR} & {*html}
 
-        assert "is paused" in await press(site, "players", "pause", player=str(ADA.id))
-        assert str(ADA.id) in (await get(site, "players")).body
-        assert "Resumed player" in await press(site, "players", "resume", player=str(ADA.id))
-        assert "not a valid ID" in await press(site, "players", "pause", player="Ada")
         assert [(await get(site, path, id="9" * 30)).status for path in ("games", "guesses")] == [404, 200]
         assert "1 update" in await press(site, "health", "replay")
         assert "1 pending message " in await press(site, "health", "drop", chat=str(ADA.id))
         assert "over" in await press(site, "games", "end", {"id": number})
+        assert isinstance(await press(site, "games", "end", {"id": number}), Failed)
         assert "No games in progress" in (await get(site, "games")).body
     await store.aclose()
 

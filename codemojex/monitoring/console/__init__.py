@@ -1,4 +1,4 @@
-"""The game's console pages: Health, Games, Guesses and Players.
+"""The game's console pages: Health, Days, Games, Guesses and Players.
 
-They show times and IDs, never a secret code, a guess or a name.
+They never show a secret code or a guess's symbols. Only the Players pages show names.
 """

@@ -11,13 +11,15 @@ from codemojex.monitoring.console.parts import FETCH_LIMIT, capped_table, game_l
 from codemojex.monitoring.queries import reports
 from codemojex.monitoring.queries.reports import GuessTimes, OpenGame
 from codemojex.play.lifecycle.votes import end
+from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.clock import SharedClock
 from codemojex.store.engine import Store
-from emq.console.markup import Content, Html, ago, button, definition_list, join, live, tag
-from emq.console.routing import Answer, Page, Request
+from emq.console.markup import Content, Html, ago, button, definition_list, join, tag
+from emq.console.routing import Answer, Failed, Page, Request
 
 
 async def answer(store: Store, settings: Settings, request: Request) -> Answer:
+    """Answer a request for the games in progress, or for one game (``id``)."""
     if "id" not in request.query:
         return Page("Games", games(await store.read(lambda tx: reports.open_games(tx, FETCH_LIMIT))))
     number = int(request.query["id"]) if request.query["id"].isdecimal() else 0
@@ -25,7 +27,7 @@ async def answer(store: Store, settings: Settings, request: Request) -> Answer:
         now, tz = (await SharedClock.of(store))(), settings.daily_tz
         ending = await store.transact(lambda tx: end(tx, number, now, emq.mint, tz))
         return (
-            "This game cannot be ended."
+            Failed("Nothing changed: this game is not in progress, or is a daily puzzle.")
             if ending is None
             else "The game is over. Its players will be notified."
         )
@@ -50,7 +52,7 @@ def games(open_games: Sequence[OpenGame]) -> Html:
         for open_game in open_games
     ]
     columns = ("Game", "Room", "Chat", "Level and mode", "Guesses", "Opened", "Closes")
-    return live("games", capped_table(columns, rows, "No games in progress."))
+    return capped_table(columns, rows, "No games in progress.")
 
 
 def game(number: int, open_game: OpenGame | None, times: Sequence[GuessTimes]) -> Html:
@@ -72,9 +74,9 @@ def game(number: int, open_game: OpenGame | None, times: Sequence[GuessTimes]) -
         [
             tag("h1", f"Game {number}"),
             tag("form", button("End", "end", confirm=confirmation, class_="bad"), method="post", class_="bar")
-            if open_game
+            if open_game and open_game.room != RoomKind.DAILY
             else None,
             definition_list(facts),
-            live("guesses", guess_table(times)),
+            guess_table(times),
         ]
     )

@@ -6,17 +6,26 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from codemojex.config.settings import Settings
-from codemojex.monitoring.console.parts import FETCH_LIMIT, age_ms, capped_table, game_link, unix_ms
+from codemojex.monitoring.console.parts import (
+    FETCH_LIMIT,
+    age_ms,
+    capped_table,
+    game_link,
+    guess_link,
+    player_link,
+    unix_ms,
+)
 from codemojex.monitoring.queries import reports
 from codemojex.monitoring.queries.reports import GuessTimes, Step
 from codemojex.store.engine import Store
-from emq.console.markup import Content, Html, ago, join, live, table, tag
+from emq.console.markup import Content, Html, ago, join, table, tag
 from emq.console.routing import Answer, Page, Request
 from emq.ids import is_valid
 from emq.monitoring.display import format_age
 
 
 async def answer(store: Store, settings: Settings, request: Request) -> Answer:
+    """Answer a request for the newest guesses, or for one guess (``id``)."""
     id = request.query.get("id", "").strip()
     if id:
         steps = await store.read(lambda tx: reports.trace_guess(tx, id)) if is_valid(id) else []
@@ -33,8 +42,8 @@ def guess_table(times: Sequence[GuessTimes]) -> Html:
     """Render guesses with their latency from admission to each stage."""
     rows = [
         (
-            tag("a", guess.id, href=f"/guesses?id={guess.id}", class_="id"),
-            f"{guess.player_id}",
+            guess_link(guess.id),
+            player_link(guess.player_id),
             game_link(guess.game_id),
             ago(unix_ms(guess.admitted_at)),
             _latency_cell(guess, guess.scored_at),
@@ -55,7 +64,7 @@ def guesses(latest_guesses: Sequence[GuessTimes]) -> Html:
     return join(
         [
             tag("header", tag("h1", "Guesses"), form, class_="title"),
-            live("guesses", guess_table(latest_guesses)),
+            guess_table(latest_guesses),
         ]
     )
 
@@ -80,7 +89,7 @@ def trace(id: str, steps: Sequence[Step], queue: str) -> Html:
     return join(
         [
             tag("h1", id),
-            live("steps", table(("Step", "Time (UTC)", "Elapsed", "Details"), rows)),
+            table(("Step", "Time (UTC)", "Elapsed", "Details"), rows),
             None
             if is_scored or not queue
             else tag("p", tag("a", "View the job in the queue", href=f"/queue/{queue}/job?id={id}")),

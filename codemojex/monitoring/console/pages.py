@@ -6,13 +6,14 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 
 from codemojex.config.settings import Settings
-from codemojex.monitoring.console import games, guesses, players
+from codemojex.monitoring.console import games, guesses
+from codemojex.monitoring.console.days import DaysPage
 from codemojex.monitoring.console.health import HealthPage
+from codemojex.monitoring.console.players import PlayerPages
 from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
 from emq.console.history import History
-from emq.console.markup import tag
-from emq.console.routing import Answer, Page, Request, Section, unavailable_page
+from emq.console.routing import Answer, Failed, Request, Section, not_found, unavailable_page
 
 PageHandler = Callable[[Request], Awaitable[Answer]]
 
@@ -25,19 +26,19 @@ class GamePages:
     """
 
     def __init__(self, history: History, store: Store, settings: Settings) -> None:
-        self._history, self._store, self._settings = history, store, settings
-        self._health = HealthPage(history, store, settings)
+        self._handlers: dict[str, PageHandler] = {
+            "Health": HealthPage(history, store, settings).answer,
+            "Days": DaysPage(store, settings).answer,
+            "Games": partial(games.answer, store, settings),
+            "Guesses": partial(guesses.answer, store, settings),
+            "Players": PlayerPages(history, store, settings).answer,
+        }
 
     def sections(self) -> list[Section]:
         """Return the pages in menu order."""
-        pages: dict[str, PageHandler] = {
-            "Health": self._health.answer,
-            "Games": partial(games.answer, self._store, self._settings),
-            "Guesses": partial(guesses.answer, self._store, self._settings),
-            "Players": partial(players.answer, self._history, self._settings),
-        }
         return [
-            Section(title.lower(), title, partial(_handle_page, handler)) for title, handler in pages.items()
+            Section(title.lower(), title, partial(_handle_page, each))
+            for title, each in self._handlers.items()
         ]
 
 
@@ -47,7 +48,7 @@ async def _handle_page(handler: PageHandler, request: Request) -> Answer:
         return await handler(request)
     except StoreError as error:
         page = unavailable_page("The database is unavailable", str(error))
-        return page if request.form is None else f"The action failed: {error}"
+        return page if request.form is None else Failed(f"The action failed: {error}")
     except (ValueError, OverflowError):
         message = "That is not a valid ID."
-        return Page("Not found", tag("p", message, class_="empty"), 404) if request.form is None else message
+        return not_found(message) if request.form is None else Failed(message)

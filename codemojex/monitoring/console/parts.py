@@ -1,4 +1,4 @@
-"""The cells and tables that several pages share."""
+"""The links, cells and tables that several pages share."""
 
 from __future__ import annotations
 
@@ -28,3 +28,12 @@ def capped_table(columns: Sequence[str], rows: Sequence[Sequence[Content]], empt
 
 def game_link(number: int) -> Html:
     return tag("a", f"{number}", href=f"/games?id={number}")
+
+
+def guess_link(id: str) -> Html:
+    return tag("a", id, href=f"/guesses?id={id}", class_="id")
+
+
+def player_link(id: int) -> Content:
+    """Link to a player's page. A forgotten player, whose id is negative, has none."""
+    return tag("a", f"{id}", href=f"/players?id={id}") if id > 0 else f"{id}"
