@@ -1,4 +1,4 @@
-"""Run the benchmarks. All default sections write bench/README.md, and so does crowd, scaling or idle alone.
+"""Run the benchmarks. All sections together write bench/README.md, and so does crowd, scaling or idle alone.
 
 Other runs print their results.
 """
@@ -15,7 +15,7 @@ from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from bench import checks, game, page, records
+from bench import checks, page, records, scenarios
 from bench.baseline import measuring
 from bench.crowd import measuring as crowd
 from bench.distant import measuring as distant
@@ -31,13 +31,10 @@ from bench.transactions import measuring as transactions
 from codemojex.concurrency import runtime
 from codemojex.config.errors import CommandError
 
-DEFAULT_SECTIONS = (
+SECTIONS = (
     "crowd",
     "scaling",
-    "load",
-    "miniapp",
     "baseline",
-    "release",
     "queues",
     "everyday",
     "distant",
@@ -45,9 +42,7 @@ DEFAULT_SECTIONS = (
     "scenarios",
     "idle",
 )
-LONG_SECTIONS = ("soak", "groups")
 
-_PAGE_SECTIONS = frozenset(DEFAULT_SECTIONS) - {"release"}
 _CONCURRENT_SECTIONS = ("scenarios", "idle")  # both mostly wait
 _PEERS_REPORT = "peers.md"
 
@@ -57,7 +52,7 @@ def main() -> int:
     options = _options()
     page_folder = ROOT / ("build/bench-smoke" if options.smoke else "bench")
     run_folder = ROOT / ("build/bench-smoke/run" if options.smoke else "build/bench")
-    is_whole_page = _PAGE_SECTIONS.issubset(options.sections)
+    is_whole_page = set(options.sections) >= set(SECTIONS)
     if not is_whole_page:
         run_folder /= "parts"  # out of reach of --resume, because a part may have fewer contenders or rounds
     try:
@@ -66,7 +61,7 @@ def main() -> int:
             _write_page(page_folder, results)
         else:
             results = _measure(options, run_folder)
-            if results.keys() >= _PAGE_SECTIONS:
+            if results.keys() >= set(SECTIONS):
                 publish(results, run_folder, page_folder)
             elif (
                 len(results) == 1
@@ -91,7 +86,7 @@ def main() -> int:
         print("\nThe benchmark FAILED:", *failures, sep="\n  ", file=sys.stderr)
         if is_whole_page:
             print("Add --resume to measure only those sections again.", file=sys.stderr)
-    elif results.keys() >= _PAGE_SECTIONS and not options.smoke:
+    elif results.keys() >= set(SECTIONS) and not options.smoke:
         _print_readme_changes(results)
     return int(bool(failures))
 
@@ -101,11 +96,8 @@ def publish(results: Mapping[str, Record], run_folder: Path, page_folder: Path) 
     _write_page(page_folder, results)
     results_folder = page_folder / "results"
     results_folder.mkdir(exist_ok=True)
-    for name in (*DEFAULT_SECTIONS, *LONG_SECTIONS):
-        (results_folder / f"{name}.json").unlink(missing_ok=True)
     for name, record in results.items():
-        # The optional sections show some of the details, such as the memory samples.
-        (record.without_details() if name in _PAGE_SECTIONS else record).save(results_folder, name)
+        record.without_details().save(results_folder, name)
     shutil.copy(run_folder / _PEERS_REPORT, results_folder)
 
 
@@ -131,7 +123,7 @@ def _measure(options: argparse.Namespace, run_folder: Path) -> dict[str, Record]
         commit, started_at = records.commit(), time.monotonic()
         try:
             data = _section(name, options, run_folder)()
-        except (game.RunFailed, NotInstalled, CommandError) as error:
+        except (checks.RunFailed, NotInstalled, CommandError) as error:
             print(f"{name} failed: {error}", file=sys.stderr, flush=True)
         except Exception:  # a bug in one section must not stop the others
             print(f"{name} failed: {traceback.format_exc()}", file=sys.stderr, flush=True)
@@ -167,7 +159,6 @@ def _reusable_results(sections: Sequence[str], run_folder: Path) -> dict[str, Re
 
 
 def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callable[[], Raw]:
-    plan = game.SMOKE if options.smoke else game.Plan()
     baseline_plan = measuring.SMOKE if options.smoke else measuring.Plan()
     scaling_plan = scaling.SMOKE if options.smoke else scaling.Plan()
     distant_plan = distant.SMOKE if options.smoke else distant.Plan()
@@ -181,11 +172,8 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
     return {
         "baseline": lambda: runtime.run(lambda: measuring.compare(baseline_plan)),
         "crowd": lambda: crowd.measure_current(crowd.SMOKE if options.smoke else crowd.Plan()),
-        "load": lambda: game.load(plan),
-        "scenarios": lambda: game.scenarios(plan),
-        "miniapp": lambda: game.miniapp(plan),
+        "scenarios": lambda: scenarios.measure(scenarios.SMOKE if options.smoke else scenarios.Plan()),
         "scaling": lambda: runtime.run(lambda: scaling.compare(scaling_plan)),
-        "release": lambda: game.release(plan, options.release),
         "queues": lambda: runtime.run(
             lambda: comparing.compare(comparison, "make bench", run_folder / _PEERS_REPORT, is_appendix=True)
         ),
@@ -193,8 +181,6 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
         "distant": lambda: runtime.run(lambda: distant.compare(distant_plan)),
         "transactions": lambda: runtime.run(lambda: transactions.compare(transactions_plan)),
         "idle": lambda: runtime.run(lambda: idle.compare(idle_plan)),
-        "soak": lambda: game.soak(plan),
-        "groups": lambda: game.groups(plan),
     }[name]
 
 
@@ -210,9 +196,8 @@ def _options() -> argparse.Namespace:
         "sections",
         nargs="*",
         metavar="SECTION",
-        help=f"any of {', '.join(DEFAULT_SECTIONS)} (the default), or the long ones: {', '.join(LONG_SECTIONS)}",
+        help=f"any of {', '.join(SECTIONS)}; all by default",
     )
-    parser.add_argument("--release", metavar="PYTHON", help="the interpreter of a release to compare with")
     parser.add_argument("--smoke", action="store_true", help="run briefly and write to build/bench-smoke")
     parser.add_argument("--render", action="store_true", help="only write the page from the saved results")
     parser.add_argument(
@@ -227,26 +212,14 @@ def _options() -> argparse.Namespace:
         parser.error("--only and --rounds must follow the section everyday, and no other")
     if options.rounds is not None and options.rounds < 1:
         parser.error(f"--rounds must be at least 1, not {options.rounds}")
-    if unknown_sections := [
-        name for name in options.sections if name not in (*DEFAULT_SECTIONS, *LONG_SECTIONS)
-    ]:
-        parser.error(
-            f"a section must be one of {', '.join((*DEFAULT_SECTIONS, *LONG_SECTIONS))}, not {unknown_sections[0]}"
-        )
+    if unknown_sections := [name for name in options.sections if name not in SECTIONS]:
+        parser.error(f"a section must be one of {', '.join(SECTIONS)}, not {unknown_sections[0]}")
     if options.render and options.sections:
         parser.error("--render measures nothing, so it takes no sections")
     if options.resume and (options.sections or options.render):
         parser.error("--resume completes the whole page, so it takes no sections and no --render")
-    if "release" in options.sections and not options.release:
-        parser.error("the release section requires --release PYTHON")
-    if options.release:
-        # The path is made absolute without resolving symlinks, because the link's location selects the virtual
-        # environment.
-        options.release = str(Path(options.release).absolute())
-        if not Path(options.release).is_file():
-            parser.error(f"--release must be a Python executable, not {options.release}")
     if not options.sections and not options.render:
-        options.sections = [name for name in DEFAULT_SECTIONS if name != "release" or options.release]
+        options.sections = list(SECTIONS)
     return options
 
 

@@ -29,12 +29,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 from urllib.parse import quote
 
-from aiohttp.test_utils import make_mocked_request
-
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.telegram.init_data import sign
-from codemojex.miniapp.assets import File, load_assets
-from codemojex.miniapp.site import STATIC_DIR, Site, downloaded_files
 
 if TYPE_CHECKING:
     from playwright.async_api import Browser
@@ -55,22 +51,6 @@ class Launch(NamedTuple):
     ms: float
     requests: int
     bytes: int
-
-
-def measure() -> dict[str, int]:
-    """Return the number of files of a first launch in the largest language, and their compressed bytes."""
-    assets = load_assets(STATIC_DIR)
-    sizes = [
-        _compressed_size(Site("https://miniapp.invalid/").files[""]),
-        max(_compressed_size(assets.files[f"texts/{code}.json"]) for code in assets.strings),
-        *(_compressed_size(assets.files[f"static/{file}"]) for file in downloaded_files(assets)),
-    ]
-    return {"files": len(sizes), "bytes": sum(sizes)}
-
-
-def _compressed_size(file: File) -> int:
-    response = file.response(make_mocked_request("GET", "/", {"Accept-Encoding": "gzip"}))
-    return response.content_length or 0
 
 
 async def compare(rounds: int, *, http2: bool) -> None:

@@ -14,7 +14,7 @@ from collections.abc import AsyncIterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from bench.game import RunFailed
+from bench.checks import RunFailed
 from bench.peers.installing import Interpreter, install_environment
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.local.telegram import LocalTelegram

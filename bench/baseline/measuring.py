@@ -11,8 +11,9 @@ from functools import partial
 
 from bench.baseline.bots import AIOGRAM, Contender, contenders, running
 from bench.baseline.usage import Usage
+from bench.checks import RunFailed
 from bench.crowd.bounded import Silent
-from bench.game import LATENCY_MS, RunFailed
+from bench.crowd.subjects import LATENCY_MS
 from bench.peers.installing import version
 from bench.records import Raw
 from bench.rounds import Rounds

@@ -19,7 +19,7 @@ from codemojex.concurrency import runtime
 from codemojex.swarm.options import Shares
 
 CROWD_PARTS = ("tappers", "capacity", "chat", "long", "app", "followed", "overload")
-"""The parts that `make bench` runs. Its other sections measure typed guesses and a quiet bot."""
+"""The parts that `make bench` runs. Its section "baseline" measures typed guesses and a quiet bot."""
 
 DEFAULT_PARTS = (*CROWD_PARTS, "typed", "quiet")
 PARTS = (*DEFAULT_PARTS, "quiet-taps", LINK, GREETING)

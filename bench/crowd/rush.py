@@ -17,9 +17,8 @@ from bench.crowd.app import AppVisitors
 from bench.crowd.bounded import BoundedRun, Silent, quantiles_ms
 from bench.crowd.chat import MIX, ChatVisitors
 from bench.crowd.page import is_patient
-from bench.crowd.subjects import Subject
+from bench.crowd.subjects import LATENCY_MS, Subject
 from bench.crowd.visitors import THINK_S, Visit, Visitors
-from bench.game import LATENCY_MS
 from bench.records import Raw
 from codemojex.swarm.crowd import GuessKey
 from codemojex.swarm.miniapp.arrivals import arrival_times

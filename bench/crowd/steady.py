@@ -10,8 +10,7 @@ from dataclasses import dataclass
 from bench.baseline import bots
 from bench.baseline.usage import Usage
 from bench.crowd.bounded import GENERATOR, BoundedRun, Silent, quantiles_ms
-from bench.crowd.subjects import DAILY_LEVEL, Subject
-from bench.game import LATENCY_MS
+from bench.crowd.subjects import DAILY_LEVEL, LATENCY_MS, Subject
 from bench.records import Raw
 from codemojex.concurrency.runtime import reduced_gc
 from codemojex.local.telegram import LocalTelegram

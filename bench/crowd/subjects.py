@@ -33,6 +33,9 @@ from codemojex.swarm.system import System, start
 from tests.support.relay import distant_database
 from tests.support.releases import Release, prepare
 
+LATENCY_MS = 150
+"""The round trip of every request to the simulated Telegram."""
+
 CURRENT = "This version"
 FAR = f"{POSTGRES} {ROUND_TRIP_MS} ms away"
 DATABASES = {"sqlite": SQLITE, "far": FAR, "postgres": POSTGRES}

@@ -11,8 +11,8 @@ import sys
 import time
 from functools import partial
 
+from bench.crowd.subjects import LATENCY_MS
 from bench.databases import POSTGRES, SQLITE, empty_database
-from bench.game import LATENCY_MS
 from bench.midnight import night
 from bench.midnight.night import Outcome, Plan
 from codemojex.concurrency import runtime

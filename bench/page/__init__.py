@@ -8,25 +8,23 @@ from pathlib import Path
 
 from bench.page import (
     baseline,
-    chat,
     crowd,
     distant,
     everyday,
     idle,
-    miniapp,
     queues,
-    release,
     scaling,
+    scenarios,
     summary,
     transactions,
 )
 from bench.page.markdown import blocks
-from bench.page.summary import Headline, Standing
+from bench.page.summary import Standing
 from bench.records import Raw, Record
 
 _INTRO = """# Benchmarks
 
-How fast the game answers its players, and how the emq job queue compares with others.
+How many people the game [can serve](#a-crowd), and how the emq job queue [compares with others](#summary).
 `make bench` writes this page from the raw results in [results](results)."""
 
 _LOSSES = Path(__file__).with_name("losses.md.in").read_text("utf-8")
@@ -54,20 +52,14 @@ class _Section:
 
     render: Callable[[Raw], str]
     title: str = ""
-    headlines: Callable[[Raw], list[Headline]] = lambda _: []
     standings: Callable[[Raw], list[Standing]] = lambda _: []
 
 
 _SECTIONS = {
     "crowd": _Section(crowd.section),
     "scaling": _Section(scaling.section, scaling.TITLE),
-    "load": _Section(chat.load, chat.LOAD_TITLE, chat.headlines),
-    "miniapp": _Section(miniapp.section, miniapp.TITLE, miniapp.headlines),
     "baseline": _Section(baseline.section, baseline.TITLE),
-    "scenarios": _Section(chat.scenarios, chat.SCENARIOS_TITLE),
-    "soak": _Section(chat.soak),
-    "groups": _Section(chat.groups),
-    "release": _Section(release.section),
+    "scenarios": _Section(scenarios.section, scenarios.TITLE),
     "queues": _Section(queues.section, queues.TITLE, standings=queues.standings),
     "everyday": _Section(everyday.section, everyday.TITLE, standings=everyday.standings),
     "distant": _Section(distant.section, distant.TITLE, standings=distant.standings),
@@ -109,7 +101,4 @@ def render_part(records: Mapping[str, Record]) -> str:
 
 def _summary(records: Mapping[str, Record]) -> str:
     measured = [(section, records[name].data) for name, section in _SECTIONS.items() if name in records]
-    return summary.section(
-        [headline for section, data in measured for headline in section.headlines(data)],
-        [standing for section, data in measured for standing in section.standings(data)],
-    )
+    return summary.section([standing for section, data in measured for standing in section.standings(data)])

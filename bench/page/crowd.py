@@ -10,10 +10,9 @@ from bench import checks
 from bench.baseline.bots import AIOGRAM
 from bench.crowd import app, chat, measuring, rush, search
 from bench.crowd.bounded import GENERATOR
-from bench.crowd.subjects import CURRENT
+from bench.crowd.subjects import CURRENT, LATENCY_MS
 from bench.crowd.visitors import EXTRAS_EVERY, GROUP_SIZE, THINK_S
 from bench.databases import SQLITE
-from bench.game import LATENCY_MS
 from bench.page.markdown import blocks, table
 from bench.page.ratio import Ratio
 from bench.records import Raw

@@ -30,9 +30,3 @@ def medians(runs: Mapping[str, Sequence[Raw]]) -> dict[str, dict[str, float]]:
 def format_rate(rate: float) -> str:
     """Format a rate to three significant digits."""
     return f"{float(f'{rate:.3g}'):,.0f}"
-
-
-def format_failure_warning(runs: Iterable[Raw]) -> str:
-    """Return a warning that lists what went wrong in these runs, or an empty string."""
-    failures = [sentence.rstrip(".") for run in runs for sentence in run["report"]["broken"]]
-    return f"**Some runs failed their checks:** {'; '.join(failures)}." if failures else ""

@@ -7,11 +7,10 @@ from collections.abc import Mapping
 from pathlib import Path
 from statistics import median
 
-from bench.crowd.subjects import CURRENT, FAR
+from bench.crowd.subjects import CURRENT, FAR, LATENCY_MS
 from bench.crowd.visitors import THINK_S
 from bench.databases import SQLITE
-from bench.game import LATENCY_MS
-from bench.page import chat, crowd, distant, everyday, queues
+from bench.page import crowd, distant, everyday, queues, scenarios
 from bench.page.markdown import format_rate
 from bench.page.summary import Standing
 from bench.records import Record
@@ -64,7 +63,7 @@ def _game_figures(records: Mapping[str, Record]) -> dict[str, str]:
     """Return the results and their conditions, in the order of the README."""
     tapping, app = (records["crowd"].data[part][CURRENT] for part in ("capacity", "app"))
     databases = [database for database in (SQLITE, FAR) if database in tapping]
-    limited = chat.limited_run(records["scenarios"].data["runs"])
+    limited = scenarios.limited_run(records["scenarios"].data["runs"])
     return {
         "Thinking, s": f"{THINK_S:g}",
         "Distance to Telegram, ms": f"{LATENCY_MS}",
@@ -75,7 +74,7 @@ def _game_figures(records: Mapping[str, Record]) -> dict[str, str]:
         **{f"Its arrivals a second with {name}": crowd.held_rate(app[name]) for name in databases},
         "Updates in one poll": f"{crowd.POLL_SIZE}",
         "Bot-wide limit, messages/s": f"{limited['options']['global-limit']}",
-        "People tapping under that limit": chat.people_at_once(limited),
+        "People tapping under that limit": scenarios.people_at_once(limited),
         "Event streams in one process": f"{stream_capacity(FileShares().miniapp):,}",
     }
 

@@ -1,17 +1,13 @@
-"""Render the first tables of bench/README.md, which have the headline results. No other section repeats them."""
+"""Render the first table of bench/README.md, which compares emq with its best peers."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from bench.game import CAPACITY_SHARE
-from bench.page.markdown import blocks, format_rate, medians, table
+from bench.page.markdown import blocks, medians, table
 from bench.page.ratio import Ratio
 from bench.records import Raw
-
-LINK = "[summary](#summary)"
-"""What another table shows in place of a result that is in this one."""
 
 # The column of each measure, and the function that picks the best result.
 _MEASURES = {
@@ -21,20 +17,6 @@ _MEASURES = {
     "pickup_ms": ("Idle pickup time", min),
     "mib": ("Worker memory", min),
 }
-
-
-@dataclass(frozen=True, slots=True)
-class Headline:
-    """One row of the summary: a run below capacity.
-
-    Attributes:
-        capacity: the guesses answered per second under overload.
-    """
-
-    label: str
-    capacity: float
-    options: Raw
-    report: Raw
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,34 +46,8 @@ class Standing:
         return ratio.high < 1 if _MEASURES[measure][1] is max else ratio.low > 1
 
 
-def section(headlines: Sequence[Headline], standings: Sequence[Standing]) -> str:
+def section(standings: Sequence[Standing]) -> str:
     """Render the summary, or an empty string if it has no rows."""
-    tables = blocks(_headlines(headlines), _standings(standings))
-    return tables and blocks("## Summary", tables)
-
-
-def _headlines(headlines: Sequence[Headline]) -> str:
-    rows = [
-        [
-            line.label,
-            format_rate(line.capacity),
-            *(f"{line.options[name]:,}" for name in ("players", "rate")),
-            format_rate(line.report["rate_in_window"]),
-            *(f"{line.report['latencies']['answer'][name]:,.0f}" for name in ("p50", "p99")),
-        ]
-        for line in headlines
-    ]
-    if not rows:
-        return ""
-    return blocks(
-        "The game runs with its production defaults. Its **capacity** is the rate of guesses that it answers when "
-        f"offered more than it can handle.\nThe other columns come from the next run, at {CAPACITY_SHARE:.0%} of that "
-        "capacity. Latency in chats includes the delay to Telegram; the Mini App's players are on loopback.",
-        table(("", "Capacity/s", "Players", "Offered/s", "Answered/s", "p50, ms", "p99, ms"), rows),
-    )
-
-
-def _standings(standings: Sequence[Standing]) -> str:
     rows = [
         [standing.label, standing.among, *(_ratio(standing, measure) for measure in _MEASURES)]
         for standing in standings
@@ -100,6 +56,7 @@ def _standings(standings: Sequence[Standing]) -> str:
     if not rows:
         return ""
     return blocks(
+        "## Summary",
         "Each cell below divides emq's result by that of the best peer in its column, and gives the "
         "[median and the range](#method) of the rounds. **Bold** marks where emq loses.",
         table(("emq", "Peers", *(column for column, _ in _MEASURES.values())), rows, labels=2),

@@ -9,9 +9,8 @@ from collections.abc import AsyncIterator
 import emq
 from bench import rig
 from bench.crowd.steady import DAILY
-from bench.crowd.subjects import open_daily
+from bench.crowd.subjects import LATENCY_MS, open_daily
 from bench.databases import POSTGRES, available_kinds, empty_database
-from bench.game import LATENCY_MS
 from bench.records import Raw
 from bench.scaling.loads import ROUND_TRIP_MS, Loads, Plan
 from bench.scaling.players import Players

@@ -11,7 +11,6 @@ import pytest
 from bench import __main__ as command
 from bench import page, records
 from bench.baseline.measuring import Plan
-from bench.page import release
 from bench.peers.measuring import BASELINE, RAW, TASKS
 from bench.records import ROOT, Raw, Record
 from codemojex.monitoring.monitor import FIRST_DELAY_S, HEALTHY_INTERVAL_S
@@ -37,7 +36,7 @@ def test_a_smoke_run_is_flagged():
 def test_a_partial_run_prints_its_section_and_leaves_the_page_alone(tmp_path, monkeypatch, capsys):
     monkeypatch.setattr(command, "ROOT", tmp_path)
     monkeypatch.setattr(records, "commit", lambda: "abc1234")
-    monkeypatch.setattr(command.game, "scenarios", lambda _: RESULTS["scenarios"].data)
+    monkeypatch.setattr(command.scenarios, "measure", lambda _: RESULTS["scenarios"].data)
     monkeypatch.setattr(sys, "argv", ["bench", "scenarios"])
 
     assert command.main() == 0
@@ -46,29 +45,17 @@ def test_a_partial_run_prints_its_section_and_leaves_the_page_alone(tmp_path, mo
     assert not (tmp_path / "bench").exists()
 
 
-def test_publishing_removes_the_results_of_earlier_runs(tmp_path):
-    (tmp_path / "results").mkdir()
-    (tmp_path / "peers.md").touch()
-    dataclasses.replace(RESULTS["scenarios"], commit="def5678").save(tmp_path / "results", "soak")
-
-    command.publish(RESULTS, tmp_path, tmp_path)
-
-    assert records.load(tmp_path / "results") == RESULTS
-
-
 def test_publishing_leaves_out_the_details_that_the_page_does_not_use(tmp_path):
     (tmp_path / "peers.md").touch()
     sample = {"second": 0, "mib": {"bot": 1, "worker": 2, "Valkey": 3}}
     measured = copy.deepcopy(RESULTS)
-    load = measured["load"].data
-    for run in (*load["overload"], *load["runs"]):
+    for run in measured["scenarios"].data["runs"]:
         run["report"] |= {"audit": {"holds": True}, "by_kind": {"private": 1}, "memory": [sample]}
-    measured["soak"] = copy.deepcopy(measured["load"])  # its section shows the memory
 
     command.publish(measured, tmp_path, tmp_path)
 
     published = records.load(tmp_path / "results")
-    assert published == RESULTS | {"soak": measured["soak"]}
+    assert published == RESULTS
     assert page.render(published) == (tmp_path / "README.md").read_text("utf-8")
 
 
@@ -77,21 +64,6 @@ def test_the_idle_period_skips_the_first_health_check_and_includes_one_later_che
 
     assert FIRST_DELAY_S + 3 <= plan.settle_s <= FIRST_DELAY_S + HEALTHY_INTERVAL_S - 3
     assert plan.idle_s == HEALTHY_INTERVAL_S
-
-
-def _run(rate: float, *broken: str) -> Raw:
-    return {"options": {"seconds": 10}, "report": {"rate_in_window": rate, "memory": [], "broken": broken}}
-
-
-def test_release_section_compares_paired_runs_and_shows_failed_checks():
-    rates = ((100, 300), (200, 220), (400, 480))
-    pairs = [{"case": "peak", "release": _run(old), "current": _run(new)} for old, new in rates]
-    pairs[0]["current"] = _run(300, "2 guesses have no score")
-
-    section = release.section({"release": "old", "pairs": pairs})
-
-    assert "| 200 | 300 | 1.20× (1.10 to 3.00) |" in section
-    assert "2 guesses have no score" in section
 
 
 def test_typed_tasks_are_compared_with_task_frameworks_and_failures_are_shown():

@@ -8,7 +8,7 @@ from itertools import product
 import pytest
 
 from bench import records
-from bench.page import chat, queues, readme
+from bench.page import queues, readme, scenarios
 from bench.page.ratio import Ratio
 from bench.records import ROOT
 
@@ -55,7 +55,7 @@ def test_the_manual_quotes_the_crowd_benchmark(database):
 
 
 def test_the_manual_quotes_the_crowd_under_a_bot_wide_limit():
-    people = chat.people_at_once(chat.limited_run(RESULTS["scenarios"].data["runs"]))
+    people = scenarios.people_at_once(scenarios.limited_run(RESULTS["scenarios"].data["runs"]))
 
     assert f"falls to about {people}." in SCALE_PAGE
 
