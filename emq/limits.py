@@ -18,6 +18,9 @@ NOTE_BYTES = MIB
 QUEUE_CHARS = 128
 """The maximum length of a queue name."""
 
+LANE_CHARS = 200
+"""The maximum length of a lane's name."""
+
 KEY_CHARS = 1_000_000
 """The maximum length of a deduplication key."""
 

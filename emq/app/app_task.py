@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol
 
 from .. import sync
 from ..durations import Duration
-from ..errors import MalformedArgument
+from ..errors import MalformedArgument, MalformedId
 from ..keys import Keyspace
+from ..queue.lane_names import Lane, resolve, with_name
 from ..queue.outgoing import send_one
 from ..queue.send_options import SendOptions
 from ..support.trace_context import with_trace
@@ -42,11 +43,13 @@ class AppSender(Generic[P, R]):
         options: SendOptions,
         transaction: object = None,
         queue: str | None = None,
+        lane_name: str = "",
     ) -> None:
         self._task: Any = task
         self._options = options
         self._transaction = transaction
         self._chosen_queue = queue
+        self._lane_name = lane_name
 
     if not TYPE_CHECKING:
         __getattr__ = getattr_with(TASK_ATTRIBUTES)
@@ -64,6 +67,8 @@ class AppSender(Generic[P, R]):
             return self.prepare(*args, **kwargs).enqueue()
         task, options = self._task, self._options
         queue, payload = task._queue_of(self._chosen_queue), with_trace(task._encode(args, kwargs))
+        if self._lane_name:
+            payload = with_name(payload, self._lane_name)
         id, duplicate = queue._enqueue(send_one, payload, options, attempts=task.attempts)
         return SyncTaskHandle(queue, id, task, duplicate)
 
@@ -73,6 +78,8 @@ class AppSender(Generic[P, R]):
             return await self.prepare(*args, **kwargs).aenqueue()
         task, options = self._task, self._options
         queue, payload = task._queue_of(self._chosen_queue), with_trace(task._encode(args, kwargs))
+        if self._lane_name:
+            payload = with_name(payload, self._lane_name)
         id, duplicate = await queue.acall(
             lambda queue: send_one(queue, payload, options, attempts=task.attempts)
         )
@@ -85,6 +92,8 @@ class AppSender(Generic[P, R]):
             TypeError, ValueError: the function does not accept these arguments, or they cannot be sent.
         """
         payload = self._task.arguments.encode(args, kwargs)
+        if self._lane_name:
+            payload = with_name(payload, self._lane_name)
         return PreparedCall(self._task, payload, self._options, self._transaction, self._chosen_queue)
 
 
@@ -122,7 +131,7 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
         key: str | None = None,
         ttl: Duration | None = None,
         debounce: Duration | None = None,
-        lane: str | None = None,
+        lane: Lane | None = None,
         priority: int | None = None,
         transaction: object = None,
         queue: str | None = None,
@@ -137,7 +146,8 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
                 hold it. It cannot be combined with ``delay`` or ``at``.
             ttl: hold the key for this duration, whether or not its job has finished.
             debounce: run only the last call with this key, once this duration has passed without another call.
-            lane: the group whose lane the job waits in, from `emq.group`.
+            lane: the name of the lane that the job waits in, such as a customer's. It can be text of up to 200
+                characters, an integer or a UUID. An id from `emq.group` also works.
             priority: replaces the task's priority.
             transaction: a SQLAlchemy session or connection. The job is written to the app's outbox in its transaction,
                 and runs once that commits. The queue server is not needed.
@@ -149,17 +159,21 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
                 ``rate`` is given another queue.
             MalformedQueue: the queue's name is invalid.
         """
-        lane = self.options.lane_of_call(priority, lane)
+        try:
+            group, lane_name = (None, "") if lane is None else resolve(lane)
+        except MalformedId as error:
+            raise MalformedArgument(str(error)) from None
+        group = self.options.lane_of_call(priority, group)
         if transaction is not None and self.app.outbox is None:
             raise MalformedArgument(
                 "transaction needs an app with an outbox: emq.App(outbox=emq.sqlalchemy.Outbox(engine, metadata))"
             )
-        options = SendOptions.parse(self.name, delay, at, id, key, ttl, debounce, lane)
+        options = SendOptions.parse(self.name, delay, at, id, key, ttl, debounce, group)
         if queue is not None and queue != self.queue_name:
             Keyspace(queue)
             self.options.require_no_limits(queue)
             self.app._chosen_queues.add(queue)
-        return AppSender(self, options, transaction, queue)
+        return AppSender(self, options, transaction, queue, lane_name)
 
     def handle(self, id: str, *, queue: str | None = None) -> SyncTaskHandle[R]:
         """Return a blocking handle for an existing job of this task. This does not contact the server.

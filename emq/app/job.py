@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar
 
 from ..queue.dead_letter_log import describe_job, task_name
 from ..queue.jobs import Queue
+from ..queue.lane_names import read_name
 from ..results import Children
 from ..support.trace_context import without_envelope
 from .lease import Lease
@@ -78,7 +79,7 @@ class HeldJob(NamedTuple):
         token: the fencing token of this claim.
         attempt: the 1-based attempt number. Delays, releases and worker crashes caused by other jobs do not
             count as attempts.
-        group: its lane, if any.
+        group: the group id of its lane, if any.
         max_attempts: the attempt limit. The job is dead-lettered if its last attempt fails.
         lease: whether the worker still holds the job: ``job.lease.held``, ``job.lease.check()``.
         records: the object that stores the job's progress, log and checkpoints.
@@ -102,6 +103,11 @@ class HeldJob(NamedTuple):
     def task_name(self) -> str | None:
         """The name of the task that the job calls, or ``None`` if its payload is not a task call."""
         return task_name(self.payload)
+
+    @property
+    def lane(self) -> str | None:
+        """The name of the job's lane, its group id if the name is unknown, or ``None`` if the job has no lane."""
+        return read_name(self.group, self.payload) or self.group
 
     @property
     def is_last_attempt(self) -> bool:

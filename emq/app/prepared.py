@@ -12,8 +12,9 @@ from ..errors import MalformedArgument
 from ..ids import mint
 from ..outbox.rows import new_row
 from ..outbox.store import AppOutbox
-from ..queue.flows import NO_LANE, Child, OnDeath
+from ..queue.flows import Child, OnDeath
 from ..queue.jobs import Queue
+from ..queue.lane_names import NO_LANE
 from ..queue.outgoing import Answers, Batch, Outgoing, batch_refusal, send_calls
 from ..queue.send_options import SendOptions
 from ..results import DUPLICATE, ENQUEUED, Refused

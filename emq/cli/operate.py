@@ -22,6 +22,7 @@ from ..queue.connector import Connector
 from ..queue.dead_letters import DeadLetters
 from ..queue.declarations import tasks_of_lanes
 from ..queue.flow_children import dead_children
+from ..queue.lane_names import lane_id
 from ..queue.lanes import Lanes
 from ..queue.search import Search, Selection, extract_job_id
 from ..queue.views import State
@@ -35,12 +36,16 @@ from .shell import (
     Url,
     Yes,
     confirm,
+    describe_selection,
     echo,
     on,
+    on_lane,
     parse_lane,
     print_result,
     program,
+    select,
     show_progress,
+    warn_of_unused_lane,
     will_ask,
 )
 
@@ -54,6 +59,7 @@ def requeue(
     url: Url = DEFAULT_URL,
     every: Annotated[bool, typer.Option("--all", help="Requeue all current dead letters.")] = False,
     task: Task = None,
+    lane: Lane = None,
     as_json: Json = False,
     retries: Annotated[
         bool, typer.Option("--retries", help="With --task: run its scheduled retries now instead.")
@@ -67,12 +73,15 @@ def requeue(
     --retries resets no attempts, and leaves delayed jobs and dead letters as they are.
     """
     if retries:
-        if task is None or ids or every:
-            raise typer.BadParameter("--retries must be given with --task, and without job IDs or --all")
+        if task is None or ids or every or lane:
+            raise typer.BadParameter(
+                "--retries must be given with --task, and without job IDs, --lane or --all"
+            )
         _retry_task(queue, task.task, url, yes, as_json)
         return
-    if bool(ids) == (every or task is not None):
-        raise typer.BadParameter("give either job IDs, --task or --all")
+    selection = select(task, lane)
+    if bool(ids) == (every or selection is not None):
+        raise typer.BadParameter("give either job IDs, --task, --lane or --all")
 
     async def requeue_listed(conn: Connector) -> list[str]:
         job_ids = [extract_job_id(id) for id in ids or ()]
@@ -84,7 +93,7 @@ def requeue(
         letters, failures, examined_count = DeadLetters(conn, queue), [], 0
         parents: list[str] = []
         with show_progress("dead letters requeued", quiet=as_json) as progress:
-            async for page in Search(conn.queue(queue)).dead_ids(task):
+            async for page in Search(conn.queue(queue)).dead_ids(selection):
                 outcomes = await letters.requeue_many(page)
                 failures += _report_requeued(page, outcomes, as_json, verbose=False)
                 parents += await _waiting_parents(conn, queue, page)
@@ -92,9 +101,10 @@ def requeue(
                 progress(examined_count - len(failures))
         if not as_json:
             echo(f"Requeued {format_count(examined_count - len(failures), 'dead letter')} in {queue}.")
-        if task and not examined_count:
-            advice = f"add --retries to run its retries now, or see {program()} dead {queue} --counts"
-            echo(f"emq: no dead letter has the task {task.task}; {advice}", err=True)
+        if selection and not examined_count:
+            retries_advice = "" if lane else "add --retries to run its retries now, or "
+            advice = f"{retries_advice}see {program()} dead {queue} --counts"
+            echo(f"emq: no dead letter has {describe_selection(selection)}; {advice}", err=True)
         await _report_dead_children(conn, queue, parents)
         return failures
 
@@ -294,7 +304,7 @@ def purge(
 def pause(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = None, as_json: Json = False) -> None:
     """Pause a queue or a lane. Active jobs continue."""
     if lane:
-        on(url, lambda conn: Lanes(conn, queue).pause(lane), queue)
+        on_lane(url, queue, lane, lambda conn: Lanes(conn, queue).pause(lane))
     else:
         on(url, lambda conn: Admin(conn, queue).pause(), queue)
     print_result(as_json, f"Paused {_target_name(queue, lane)}.", _target_fields(queue, lane), "paused")
@@ -303,7 +313,7 @@ def pause(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = None, as_json: Json
 def resume(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = None, as_json: Json = False) -> None:
     """Resume a paused queue or lane."""
     if lane:
-        on(url, lambda conn: Lanes(conn, queue).resume(lane), queue)
+        on_lane(url, queue, lane, lambda conn: Lanes(conn, queue).resume(lane))
     else:
         on(url, lambda conn: Admin(conn, queue).resume(), queue)
     print_result(as_json, f"Resumed {_target_name(queue, lane)}.", _target_fields(queue, lane), "served")
@@ -313,7 +323,9 @@ def limit(
     queue: Queue,
     lane: Annotated[
         str,
-        typer.Argument(parser=parse_lane, metavar="LANE", help="The lane, like CUS:7.", show_default=False),
+        typer.Argument(
+            parser=parse_lane, metavar="LANE", help="The lane, like acme or CUS:7.", show_default=False
+        ),
     ],
     at_most: Annotated[
         int, typer.Argument(min=0, help="Maximum active jobs; 0 removes the limit.", show_default=False)
@@ -334,7 +346,7 @@ def limit(
         await (lanes.limit(lane, at_most, ordered=ordered) if at_most else lanes.unlimit(lane))
         await _warn_if_declared(conn, queue, lane, "limit")
 
-    on(url, set_limit, queue)
+    on_lane(url, queue, lane, set_limit)
     message = f"Concurrency limit of {lane_name(lane)}: {at_most or 'none'}{', ordered' if ordered else ''}."
     outcome = "limited" if at_most else "unlimited"
     print_result(as_json, message, _target_fields(queue, lane), outcome, limit=at_most or None)
@@ -358,7 +370,7 @@ def rate(
         await _warn_if_declared(conn, queue, lane, "rate")
 
     if lane:
-        on(url, lambda conn: set_lane_rate(conn, lane), queue)
+        on_lane(url, queue, lane, lambda conn: set_lane_rate(conn, lane))
     else:
         on(url, lambda conn: Admin(conn, queue).rate(jobs, per_ms=per_ms), queue)
     limit_text, outcome = (f"{format_count(jobs, 'job')} per {per}", "rated") if jobs else ("none", "unrated")
@@ -413,6 +425,7 @@ def drain(
     async def delete_waiting(conn: Connector) -> int:
         with show_progress("jobs deleted", quiet=as_json) as progress:
             if lane:
+                await warn_of_unused_lane(conn, queue, lane)
                 return await Lanes(conn, queue).drain(lane, progress=progress)
             return await Admin(conn, queue).drain(scheduled=scheduled, lanes=lanes, progress=progress)
 
@@ -455,7 +468,7 @@ def _target_name(queue: str, lane: str | None) -> str:
 
 def _target_fields(queue: str, lane: str | None = None) -> dict[str, str | None]:
     """Return the JSON fields that identify a queue or a lane."""
-    return {"queue": queue, "lane": lane}
+    return {"queue": queue, "lane": lane and lane_id(lane)}
 
 
 def _report_deleted(count: int, noun: str, as_json: bool, queue: str, lane: str | None = None) -> None:

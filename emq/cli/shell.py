@@ -13,6 +13,7 @@ import sys
 import time
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
+from dataclasses import replace
 from typing import Annotated, TypeVar, cast
 
 import typer
@@ -24,9 +25,11 @@ from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..connection.urls import DEFAULT_URL as DEFAULT_URL
 from ..connection.urls import parse_url
 from ..errors import EmqError
-from ..ids import gate, group
+from ..monitoring.display import UNUSED_LANE_NOTE, lane_name
+from ..queue import lane_names
 from ..queue.batches import Progress
 from ..queue.connector import Connector
+from ..queue.lane_lookup import is_in_use
 from ..queue.search import Selection
 from ..support.escaping import SafeFormatter, printable
 from ..support.output import is_stdout_utf8
@@ -62,11 +65,11 @@ def running_as(name: str) -> Iterator[None]:
 
 
 def parse_lane(value: str) -> str:
-    """Parse a lane: ``CUS:7`` means ``emq.group("CUS", 7)``. ``CUS:any text`` and group IDs also work."""
-    namespace, colon, key = value.partition(":")
-    with contextlib.suppress(EmqError):
-        return group(namespace, key) if colon else gate(value)
-    raise typer.BadParameter(f"a lane must be NAMESPACE:KEY (like CUS:7) or a group ID, not {value!r:.60}")
+    """Parse a lane: a name such as ``acme``, a group ID, or ``CUS:7`` for ``emq.group("CUS", 7)``."""
+    try:
+        return lane_names.parse_lane(value)
+    except EmqError as error:
+        raise typer.BadParameter(str(error)) from None
 
 
 def is_given(context: typer.Context, name: str) -> bool:
@@ -76,12 +79,15 @@ def is_given(context: typer.Context, name: str) -> bool:
 
 def _parse_lane_option(value: str) -> str:
     if not value:  # an unset shell variable must not select the whole queue
-        raise typer.BadParameter("must be a lane like CUS:7, not empty; for the whole queue, omit the option")
+        raise typer.BadParameter(
+            "must be the name of a lane, not empty; for the whole queue, omit the option"
+        )
     return parse_lane(value)
 
 
 Lane = Annotated[
-    str | None, typer.Option(parser=_parse_lane_option, metavar="LANE", help="Only this lane, like CUS:7.")
+    str | None,
+    typer.Option(parser=_parse_lane_option, metavar="LANE", help="Only this lane, like acme or CUS:7."),
 ]
 
 
@@ -128,6 +134,33 @@ async def warn_of_unknown(conn: Connector, queues: Sequence[str]) -> None:
     with contextlib.suppress(EmqError):
         for warning in await describe_unknown(conn, queues):
             echo(f"emq: warning: {warning}", err=True)
+
+
+async def warn_of_unused_lane(conn: Connector, queue: str, lane: str) -> None:
+    """Warn if a lane has no job or setting, because its name may be mistyped."""
+    if not await is_in_use(conn.queue(queue), lane_names.lane_id(lane)):
+        echo(f"emq: warning: lane {lane_name(lane)} {UNUSED_LANE_NOTE}: {program()} lanes {queue}", err=True)
+
+
+def on_lane(url: str, queue: str, lane: str, work: Callable[[Connector], Awaitable[T]]) -> T:
+    """Like :func:`on`, but first warn if the lane has no job or setting. The work is done in any case."""
+
+    async def check_and_work(conn: Connector) -> T:
+        await warn_of_unused_lane(conn, queue, lane)
+        return await work(conn)
+
+    return on(url, check_and_work, queue)
+
+
+def select(task: Selection | None, lane: str | None) -> Selection | None:
+    """Combine the options ``--task`` and ``--lane``."""
+    return replace(task or Selection(), lane=lane) if lane else task
+
+
+def describe_selection(selection: Selection) -> str:
+    """Return what the selected jobs have, such as ``the task send and the lane acme``."""
+    lane = selection.lane and f"the lane {lane_name(selection.lane)}"
+    return " and ".join(filter(None, (selection.task and f"the task {selection.task}", lane)))
 
 
 def parse_host_and_port(address: str, option: str) -> tuple[str, int]:

@@ -18,6 +18,7 @@ from ..results import Requeued
 from ..support.digits import read_number
 from .counted import CountedJobs
 from .forms import unquote
+from .pages.dead_letters import describe_scope
 from .routing import Failed, Request
 
 _OUTDATED_MESSAGE = "Nothing was changed, because that page was out of date. Check this one, and try again."
@@ -53,9 +54,11 @@ async def run_action(queue: Queue, tab: str, request: Request, counted: CountedJ
             return Failed(f"There is no repeat {text(name)}.")
         case "dead", "requeue-all":
             return await _requeue(queue, None)
-        case "dead", "requeue-group" if request.one("task"):
+        case "dead", "requeue-group" if request.one("task") or request.one("lane"):
             task, kind = (unquote(request.one(field).encode()) for field in ("task", "error"))
-            return await _requeue(queue, Selection(task, kind, read_number(request.one("until"))))
+            return await _requeue(
+                queue, Selection(task, kind, read_number(request.one("until")), request.one("lane"))
+            )
         case "dead", _ if not ids:
             return Failed("No jobs were selected.")
         case "dead", "requeue":
@@ -117,7 +120,7 @@ async def _requeue(queue: Queue, selection: Selection | None) -> str:
     outcomes: list[object] = []
     async for page in Search(queue).dead_ids(selection):
         outcomes += await queue.dead_letters.requeue_many(page)
-    scope = f" of {text(work_name(queue.name, selection.task))}" if selection else ""
+    scope = describe_scope(queue.name, selection) if selection else ""
     return _requeue_summary(outcomes, scope)
 
 

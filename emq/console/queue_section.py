@@ -15,6 +15,8 @@ from ..monitoring.status import Status
 from ..queue import task_jobs
 from ..queue.declarations import tasks_of_lanes
 from ..queue.jobs import Queue
+from ..queue.lane_lookup import is_in_use
+from ..queue.lane_names import parse_lane
 from ..queue.search import STEP_JOBS, ListedState, Search, Selection, extract_job_id, locate, read_due_ms
 from ..queue.views import State
 from . import pages
@@ -97,14 +99,20 @@ async def _render_tab(
             lanes = await queue.admin._lane_rows(depths, depths, 10)
             tasks = await tasks_of_lanes(queue, [lane.group for lane in lanes])
             status = await Status.read([queue], {name: sample})
-            return pages.queues.overview([*history.samples.get(name, ()), sample], status, lanes, tasks)
+            return pages.queues.overview(name, [*history.samples.get(name, ()), sample], status, lanes, tasks)
         case "pending" | "active" | "scheduled" | "parents" | "dead":
             return await _job_list(counted, queue, tab, request, sample)
+        case "lanes" if lane := _chosen_lane(request.query):
+            row = await queue.admin._lane_row(lane)
+            tasks = await tasks_of_lanes(queue, [row.group])
+            return pages.scheduling.lane(name, lane, row, tasks, await is_in_use(queue, row.group))
         case "lanes":
-            lanes = await queue.admin.browse_lanes(pager.end + 1)
-            tasks = await tasks_of_lanes(queue, [lane.group for lane in pager.rows(lanes)])
+            lanes = await queue.admin.browse_lanes(ROWS_PER_PAGE + 1, offset=pager.offset)
+            tasks = await tasks_of_lanes(queue, [row.group for row in lanes])
             return join(
-                pages.scheduling.lanes(pager.rows(lanes), tasks), pager.links(len(lanes), exact=False)
+                pages.parts.lane_search(name, tab),
+                pages.scheduling.lanes(name, lanes[:ROWS_PER_PAGE], tasks),
+                pager.links(pager.offset + len(lanes), exact=False),
             )
         case "repeats":
             # Sort by name, because due times can change between page loads.
@@ -117,17 +125,25 @@ async def _render_tab(
     return None
 
 
+def _chosen_lane(query: Mapping[str, str]) -> str:
+    """Return the name or group id of the lane to which a page is restricted, or an empty string."""
+    return parse_lane(query["lane"].strip()) if query.get("lane") else ""
+
+
 async def _job_list(
     counted: CountedJobs, queue: Queue, state: ListedState, request: Request, sample: Snapshot
 ) -> Html:
     """Render one page of the jobs in a state. The first page of dead letters begins with their groups."""
     name, query, search, previews = queue.name, request.query, Search(queue), Previews(queue)
-    selection = Selection(query["task"], query.get("error", "")) if query.get("task") else None
+    task, lane = query.get("task", ""), _chosen_lane(query)
+    selection = Selection(task, query.get("error", ""), lane=lane) if task or lane else None
     before = query.get("before") or query.get("after", "")
     size = getattr(sample.counts, "waiting" if state == "pending" else state)
 
     async def groups() -> Html:
-        return pages.dead_letters.groups(name, await search.dead_groups(selection), Pager(query))
+        return pages.dead_letters.groups(
+            name, await search.dead_summary(selection), selection or Selection(), Pager(query)
+        )
 
     async def actions() -> Html:
         jobs = await task_jobs.find(queue, query["task"])
@@ -146,7 +162,8 @@ async def _job_list(
         starts = await read_starts(queue) if state == "active" else {}
         return pages.jobs.jobs(name, state, selection, [job async for job in previews.jobs(ids)], starts)
 
-    has_actions = selection and not selection.kind and state in ("pending", "scheduled") and not before
+    # These buttons apply to a whole task, so a list that shows only a part of its jobs has none.
+    has_actions = selection == Selection(task) and state in ("pending", "scheduled") and not before
     unfinished = sample.counts.waiting + sample.counts.scheduled
     return join(
         pages.parts.filter_note(name, state, selection),

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import contextlib
-import json
-import re
 import time
 from datetime import UTC, datetime
 
 from ..ids import group_number, is_valid
-from ..queue.dead_letter_log import task_name
+from ..queue.calls import split_call
 from ..queue.declarations import TASK_LANES
+from ..queue.lane_names import read_name, resolve, spell_lane
 from ..queue.priorities import APP_RANKS, DJANGO_RANKS, MAX_PRIORITY
 from ..queue.repeats import Repeat
 from ..queue.search import NO_TASK
@@ -25,46 +23,27 @@ def format_count(count: int, noun: str) -> str:
     return f"{count:,} {noun}{'' if count == 1 else 's'}"
 
 
-def lane_name(group: object) -> str:
-    """Format a numeric group as ``CUS:7``. A group made from text is a hash, so its ID is shown instead."""
-    if not isinstance(group, str) or not is_valid(group) or abs(group_number(group)) >= _NUMERIC_GROUP_LIMIT:
-        return str(group or "-")
-    return f"{group[:3]}:{group_number(group)}"
-
-
-_NUMERIC_GROUP_LIMIT = 2**53
-"""Groups made from a number are below this limit; groups made from hashed text or generated IDs are not."""
-
-
-def describe_lane(group: str | None, task: str | None = None) -> str:
-    """Format a lane with the priority that it stands for, or with ``task`` if it is that task's own lane."""
-    name = lane_name(group)
-    if task and name.startswith(TASK_LANES):
-        return f"{name} (task {text(task)})"
-    if group and is_valid(group) and group[:3] in (APP_RANKS, DJANGO_RANKS):
+def describe_lane(group: str | None, task: str | None = None, name: str | None = None) -> str:
+    """Format a lane by its name, with the priority that it stands for, or with ``task`` if it is that task's own."""
+    if not group:
+        return "-"
+    label = spell_lane(group, name or "")
+    if task and group.startswith(TASK_LANES):
+        return f"{label} (task {text(task)})"
+    if is_valid(group) and group[:3] in (APP_RANKS, DJANGO_RANKS):
         priority = group_number(group)
-        return f"{name} (priority {priority})" if abs(priority) <= MAX_PRIORITY else name
-    return name
+        return f"{label} (priority {priority})" if abs(priority) <= MAX_PRIORITY else label
+    return label
 
 
-def split_call(payload: bytes) -> tuple[str, bytes]:
-    """Return a task's name and its arguments, or no name and the whole of any other payload."""
-    name, (_, separator, arguments) = task_name(payload), payload.partition(b'","arguments":')
-    if name is None or not separator:
-        return "", payload
-    django_call = _DJANGO_CALL.match(arguments)
-    return name, b"{%b}" % django_call[1] if django_call else _first_value(arguments)
+def lane_of_job(group: str | None, payload: bytes) -> str:
+    """Format the lane of a job or a repeat, with the name in its payload."""
+    return describe_lane(group, name=read_name(group, payload))
 
 
-def _first_value(members: bytes) -> bytes:
-    """Return the JSON value at the start, without the members that follow it. An excerpt may end before it does."""
-    with contextlib.suppress(ValueError, RecursionError):
-        # In Latin-1, each byte is one character, so the position also applies to the bytes.
-        return members[: json.JSONDecoder().raw_decode(members.decode("latin-1"))[1]]
-    return members
-
-
-_DJANGO_CALL = re.compile(rb'\{"call":\{"backend":"[^"]*",("args":.*),"run_after":')
+def lane_name(lane: str) -> str:
+    """Format a lane that an operator has chosen, given its name or its group ID."""
+    return spell_lane(*resolve(lane))
 
 
 def format_call(payload: bytes) -> str:
@@ -166,4 +145,5 @@ def worker_state(worker: WorkerRow) -> str:
 
 SILENT_WORKER_ADVICE = "If a worker is running, read its log: its account may be unable to write heartbeats."
 NO_WORKERS = f"No worker is reporting. {SILENT_WORKER_ADVICE} EchoMQ's workers do not appear here."
+UNUSED_LANE_NOTE = "has no waiting or active job, and no setting. Check its spelling, including capitals"
 NO_RUNS = "No runs were recorded in the last day."

@@ -342,7 +342,11 @@ def _late_jobs(facts: Facts) -> Iterator[Finding]:
             facts, f"{message} At that rate, the last one will wait about {format_age(wait.wait_ms)}."
         )
     if lane := facts.unserved:
-        place = f"in lane {describe_lane(lane.group)}" if lane.group else "without a lane or a priority"
+        place = (
+            f"in lane {describe_lane(lane.group, name=lane.name)}"
+            if lane.group
+            else "without a lane or a priority"
+        )
         task = lane.task if _is_named(lane.task) else ""
         message = (
             f"Queue {queue} has {format_count(lane.depth, 'due job')} {place}, and has started none of them for over "

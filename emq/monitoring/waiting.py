@@ -37,6 +37,7 @@ class UnservedLane(NamedTuple):
     group: str
     depth: int
     task: str
+    name: str = ""
 
 
 async def read_waiting(queue: Queue, now_ms: int) -> tuple[dict[str, float], UnservedLane | None]:
@@ -93,7 +94,7 @@ async def _unserved_lane(queue: Queue, heads: Mapping[str, bytes], now_ms: int) 
     key = k.lane(group) if group else k.pending
     first, depth = await _read(queue, [("ZRANGE", key, 0, 0), ("ZCARD", key)])
     jobs = await Search(queue).labels(_ids(first)) if first == [id] and depth else []
-    return UnservedLane(group, depth, jobs[0].task) if jobs else None
+    return UnservedLane(group, depth, jobs[0].task, jobs[0].lane_name) if jobs else None
 
 
 async def _read(queue: Queue, reads: Sequence[tuple[str | int, ...]]) -> list[Any]:

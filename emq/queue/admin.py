@@ -22,10 +22,11 @@ from .batches import Progress
 from .events import Events
 from .flow_signals import deliver_signals
 from .lane_index import LANES_SLICE, LaneIndex
+from .lane_names import resolve
 from .lanes import Lanes, drain, set_rate
 from .repair import Orphan, repair_lanes, repair_orphans
 from .tokens import about
-from .validation import encode_payload, require_positive
+from .validation import encode_payload, require_non_negative, require_positive
 from .views import JOB_ROW_FIELDS, Ages, JobRow, LaneRow, Rate, State, Throughput, job_row, rate_of
 
 if TYPE_CHECKING:
@@ -217,19 +218,32 @@ class Admin:
             ids = await self._newest_pending(limit, start)
         return {id.decode(): due_times.get(id) for id in ids if is_valid(id.decode(errors="replace"))}
 
-    async def browse_lanes(self, limit: int = 50) -> list[LaneRow]:
-        """Return the lanes that have jobs, have a limit or are paused, largest backlog first."""
+    async def browse_lanes(self, limit: int = 50, *, offset: int = 0) -> list[LaneRow]:
+        """Return the lanes that have jobs, have a limit or are paused, largest backlog first, skipping ``offset``."""
         k, depths = self._keys, await self._lanes.depths()
         groups = set(depths)
-        if len(groups) < require_positive(limit, "limit"):
+        if len(groups) < require_non_negative(offset, "offset") + require_positive(limit, "limit"):
             for scan in (("SSCAN", k.paused), ("HSCAN", k.glimit), ("HSCAN", k.gactive)):
                 groups |= await self._index.members(*scan)
-        return await self._lane_rows(groups, depths, limit)
+        return await self._lane_rows(groups, depths, limit, offset)
 
-    async def _lane_rows(self, groups: Iterable[str], depths: Mapping[str, int], limit: int) -> list[LaneRow]:
-        """Describe the ``limit`` lanes of ``groups`` that have the largest backlogs."""
+    async def _lane_row(self, lane: str) -> LaneRow:
+        """Describe one lane, given its name or its group id."""
+        group, name = resolve(lane)
+        (row,) = await self._lane_rows([group], await self._lanes.depths([group]), 1)
+        return replace(row, name=name or row.name)
+
+    async def _lane_rows(
+        self, groups: Iterable[str], depths: Mapping[str, int], limit: int, offset: int = 0
+    ) -> list[LaneRow]:
+        """Describe the ``limit`` lanes of ``groups`` that have the largest backlogs, skipping ``offset``."""
+        from .lane_lookup import names_of_lanes  # deferred, because its search uses this module
+
         k, rows = self._keys, list[LaneRow]()
-        largest = heapq.nsmallest(limit, groups, key=lambda group: (-depths.get(group, 0), group))
+        largest = heapq.nsmallest(offset + limit, groups, key=lambda group: (-depths.get(group, 0), group))[
+            offset:
+        ]
+        names = await names_of_lanes(self._conn.queue(k.queue), largest)
         for start in range(0, len(largest), LANES_SLICE):
             page = largest[start : start + LANES_SLICE]
             settings = await self._pipeline(
@@ -246,6 +260,7 @@ class Admin:
                     int(weight or 1),
                     bool(is_paused),
                     blocker is not None,
+                    names.get(group),
                 )
                 for group, in_flight, at_most, rate, weight, blocker, is_paused in zip(
                     page, *settings, strict=True

@@ -7,18 +7,18 @@ from collections.abc import Sequence
 from ..connection.resp import pack_script
 from ..durations import Milliseconds
 from ..errors import MalformedArgument
-from ..ids import is_valid
 from ..results import Admission, KeyVerdict, Verdict
 from ..scripts import script
 from .batches import flush_each, read_key_verdict, read_verdict
 from .core import MOVE_SLICE
+from .lane_names import Lane
 from .leases import Leases
 from .settling import Settling
 from .validation import (
-    NOT_A_GROUP,
     encode_payload,
     encode_payloads,
     non_negative_ms,
+    place_in_lane,
     positive_ms,
     raise_if_refused,
     refuse_invalid_ids,
@@ -69,13 +69,12 @@ class QueueBase(Leases, Settling):
         """Make one call of lua/promote.lua, and return its reply."""
         return await self._move("promote", self._keys.schedule, limit)
 
-    async def _schedule(self, id: str, payload: str | bytes, mode: str, ms: int, *group: str) -> Admission:
-        """Schedule one job. If a ``group`` is given, the job enters that group's lane when it is due."""
+    async def _schedule(self, id: str, payload: str | bytes, mode: str, ms: int, *lane: Lane) -> Admission:
+        """Schedule one job. If a ``lane`` is given, the job enters that lane when it is due."""
         require_non_negative(ms, "a time or delay in ms")
-        verdicts = refuse_invalid_ids([id])
-        if not all(map(is_valid, group)):
-            verdicts = [NOT_A_GROUP]
-        (verdict,) = await self._schedule_many([id], [payload], verdicts, [(*(group or ("",)), mode, ms)])
+        group, payload, refusal = place_in_lane(lane[0], payload) if lane else ("", payload, None)
+        verdicts = [refusal or verdict for verdict in refuse_invalid_ids([id])]
+        (verdict,) = await self._schedule_many([id], [payload], verdicts, [(group, mode, ms)])
         return raise_if_refused(id, verdict)
 
     async def _schedule_many(

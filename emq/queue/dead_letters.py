@@ -13,6 +13,8 @@ from ..results import Refused, Requeued
 from ..scripts import script
 from .admin import Admin, require_row
 from .batches import Progress, flush_each, read_refusal
+from .lane_names import Lane, lane_id
+from .search import STEP_JOBS, Search, Selection
 from .tokens import about
 from .validation import require_positive, to_unix_ms
 from .views import DeadLetter, State, dead_letter
@@ -44,16 +46,31 @@ class DeadLetters:
         self._conn = conn
         self._keys = Keyspace(queue)
         self._admin = Admin(conn, queue)
+        self._search = Search(conn.queue(queue))
 
     def __repr__(self) -> str:
         return f"<DeadLetters of {self._keys.queue} on {self._conn.address}>"
 
-    async def count(self) -> int:
-        """Return the number of dead letters."""
-        return int(await self._conn.command("ZCARD", self._keys.dead))
+    async def count(self, *, lane: Lane | None = None) -> int:
+        """Return the number of dead letters, in the whole queue or in one lane."""
+        if lane is None:
+            return int(await self._conn.command("ZCARD", self._keys.dead))
+        return sum([len(page) async for page in self._search.dead_ids(Selection(lane=lane_id(lane)))])
 
-    async def ids(self, limit: int = PAGE_SIZE, *, after: str = "", newest: bool = False) -> list[str]:
-        """Return the ids of the page that :meth:`browse` would return, without reading any payload."""
+    async def ids(
+        self, limit: int = PAGE_SIZE, *, after: str = "", newest: bool = False, lane: Lane | None = None
+    ) -> list[str]:
+        """Return the ids of the page that :meth:`browse` would return, without fetching any arguments."""
+        if lane is None:
+            return await self._page(limit, after, newest)
+        require_positive(limit, "limit")
+        selection, found = Selection(lane=lane_id(lane)), list[str]()
+        while len(found) < limit and (page := await self._page(STEP_JOBS, after, newest)):
+            found += await self._search.matching(page, selection)
+            after = page[-1]
+        return found[:limit]
+
+    async def _page(self, limit: int, after: str, newest: bool) -> list[str]:
         k = self._keys
         command, first, last = ("ZREVRANGEBYLEX", "+", "-") if newest else ("ZRANGEBYLEX", "-", "+")
         start = f"({gate(after)}" if after else first
@@ -63,13 +80,14 @@ class DeadLetters:
         return [id.decode(errors="replace") for id in ids if is_valid(id.decode(errors="replace"))]
 
     async def browse(
-        self, limit: int = PAGE_SIZE, *, after: str = "", newest: bool = False
+        self, limit: int = PAGE_SIZE, *, after: str = "", newest: bool = False, lane: Lane | None = None
     ) -> list[DeadLetter]:
         """Return up to ``limit`` dead letters, oldest first, or newest first if ``newest`` is true.
 
-        To get the next page, pass the last id of the previous page as ``after``.
+        To get the next page, pass the last id of the previous page as ``after``. With ``lane``, only that lane's
+        dead letters are returned. Finding them reads the queue's other dead letters too, 250 at a time.
         """
-        page = await self.ids(limit, after=after, newest=newest)
+        page = await self.ids(limit, after=after, newest=newest, lane=lane)
         if not page:
             return []
         rows = await self._conn.pipeline([("HGETALL", self._keys.job(id)) for id in page])
@@ -123,6 +141,17 @@ class DeadLetters:
         return await flush_each(
             self._conn, requeue_script, k.base, build_frame, outcomes, _read_requeue_reply
         )
+
+    async def requeue_lane(self, lane: Lane) -> int:
+        """Requeue the dead letters of one lane, and return the number requeued.
+
+        Each job is requeued at most once, even if it dies again during the call. A job that :meth:`requeue` would
+        refuse stays a dead letter.
+        """
+        requeued_count = 0
+        async for page in self._search.dead_ids(Selection(lane=lane_id(lane))):
+            requeued_count += (await self.requeue_many(page)).count(Requeued.REQUEUED)
+        return requeued_count
 
     async def remove(self, id: str) -> None:
         """Delete a dead letter.

@@ -26,11 +26,12 @@ from ..results import Admission, Children, Refused, Verdict
 from ..scripts import script
 from .batches import CHUNK_BYTES, MAX_UNANSWERED_CALLS, read_verdict
 from .flow_signals import FlowSignals, finish_cancellations
+from .lane_names import NO_LANE, Lane
 from .validation import (
-    NOT_A_GROUP,
     NOT_A_JOB,
     encode_payloads,
     item_shape_error,
+    place_in_lane,
     raise_if_refused,
     require_positive,
 )
@@ -40,9 +41,6 @@ OnDeath: TypeAlias = Literal["fail", "ignore", "remove"]
 
 POLICY_CODES = {"fail": "fp", "ignore": "id", "remove": "rd"}
 """Maps each ``on_death`` value to its code in lua/flow_enqueue.lua."""
-
-NO_LANE = "-"
-"""Pass this as the ``group`` of a child to keep it out of its parent's lane."""
 
 CHILD_OUTCOMES = ("processed", "unsuccessful", "failed")
 """The hashes in which a parent records its finished children."""
@@ -67,7 +65,7 @@ class Flow:
 
     job: Item
     children: Sequence[Item | Flow]
-    group: str | None = field(default=None, kw_only=True)
+    group: Lane | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -273,6 +271,7 @@ class _Job:
     parent: _Job | None
     policy: str
     group: str
+    lane: Lane | None
     depth: int
     payload: bytes = b""
     children: list[_Job] = field(default_factory=list)
@@ -371,15 +370,20 @@ def _build_tree(flow: Flow, queue: str) -> _Job | Refused:
             return Refused("children", f"{id} has no children; enqueue it as a plain job")
         child_queue = part.queue if parent and isinstance(part, Child) else None
         policy = POLICY_CODES[part.on_death if isinstance(part, Child) else "fail"]
-        group = part.group if isinstance(part, Flow) else None
-        if group not in (None, NO_LANE) and not is_valid(group):
-            return NOT_A_GROUP
+        lane, group = part.group if isinstance(part, Flow) else None, ""
+        if lane is None and parent:
+            lane = parent.lane
+        if lane is not None and lane != NO_LANE:
+            group, payload, refusal = place_in_lane(lane, payload)
+            if refusal:
+                return refusal
         job = _Job(
             id,
             child_queue or (parent.queue if parent else queue),
             parent,
             policy,
-            "" if group == NO_LANE else group or (parent.group if parent else ""),
+            group,
+            lane,
             parent.depth + 1 if parent else 1,
         )
         if job.depth > FLOW_DEPTH:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from datetime import datetime
-from typing import Literal, overload
+from typing import Any, Literal, overload
 
 from ..connection.transport import Transport
 from ..durations import Milliseconds, Span, as_ms, one_duration
 from ..errors import EmptyPipeline, Gone, MalformedArgument
-from ..ids import gate_group, is_valid, surely_valid
+from ..ids import surely_valid
 from ..keys import Keyspace
 from ..results import Admission, Claim, KeyVerdict, Verdict
 from ..scripts import script
@@ -19,12 +19,13 @@ from .batches import Progress, Source, claim_from, read_verdict
 from .core import MOVE_SLICE
 from .flow_sweep import sweep
 from .lane_index import LaneIndex
+from .lane_names import Lane, lane_id, resolve
 from .priorities import DJANGO_RANKS
 from .tokens import about
 from .validation import (
-    NOT_A_GROUP,
     encode_payloads,
     item_shape_error,
+    place_in_lane,
     positive_ms,
     raise_if_refused,
     refuse_invalid_ids,
@@ -48,7 +49,7 @@ _SOURCES: dict[str, Source] = {
     "priority": "pending+lanes",
 }
 
-Item = tuple[str, str, str | bytes]
+Item = tuple[Lane, str, str | bytes]
 
 
 async def drain(
@@ -88,13 +89,19 @@ async def set_rate(
     await conn.run(script("rate"), (keys.meta, keys.grate, keys.base), args)
 
 
-def _refuse_invalid_items(groups: Sequence[str], ids: Sequence[str]) -> list[Verdict | None]:
-    """Return a refusal for each item whose job id or group is invalid, and ``None`` for the others."""
+def _place_items(
+    lanes: Sequence[Any], ids: Sequence[str], payloads: Sequence[object]
+) -> tuple[Sequence[str], Sequence[object], list[Verdict | None]]:
+    """Return each item's group id, its payload with its lane's name, and a refusal if its id or lane is invalid."""
     verdicts = refuse_invalid_ids(ids)
-    if surely_valid(groups):
-        return verdicts
-    group_verdicts = zip(groups, verdicts, strict=True)
-    return [answer if is_valid(group) else NOT_A_GROUP for group, answer in group_verdicts]
+    if surely_valid(lanes):
+        return lanes, payloads, verdicts
+    groups, named_payloads, refusals = zip(*map(place_in_lane, lanes, payloads), strict=True)
+    return (
+        groups,
+        named_payloads,
+        [refusal or verdict for refusal, verdict in zip(refusals, verdicts, strict=True)],
+    )
 
 
 class Lanes(QueueBase):
@@ -102,6 +109,9 @@ class Lanes(QueueBase):
 
     A lane exists while it has jobs. Claimed jobs are settled and extended with the same methods as on
     :class:`emq.Queue`.
+
+    Each ``group`` is a lane's name, as for `emq.AppTask.using`, or a group id. The name ``"acme"`` stands for the id
+    ``emq.group("LAN", "acme")``. It is added to the payload of a task's call, and any other payload stays unchanged.
 
     Args:
         conn: an open connector.
@@ -113,12 +123,12 @@ class Lanes(QueueBase):
     """
 
     @overload
-    async def enqueue(self, group: str, id: str, payload: str | bytes) -> Admission: ...
+    async def enqueue(self, group: Lane, id: str, payload: str | bytes) -> Admission: ...
 
     @overload
     async def enqueue(
         self,
-        group: str,
+        group: Lane,
         id: str,
         payload: str | bytes,
         /,
@@ -130,7 +140,7 @@ class Lanes(QueueBase):
 
     async def enqueue(
         self,
-        group: str,
+        group: Lane,
         id: str,
         payload: str | bytes,
         *,
@@ -157,8 +167,8 @@ class Lanes(QueueBase):
         if key is None and ttl_ms is None and debounce_ms is None:
             (verdict,) = await self.enqueue_many([(group, id, payload)])
             return raise_if_refused(id, verdict)
-        verdicts = _refuse_invalid_items([group], [id])
-        (answer,) = await self._enqueue_keyed([id], [payload], verdicts, [key], ttl_ms, debounce_ms, [group])
+        groups, payloads, verdicts = _place_items([group], [id], [payload])
+        (answer,) = await self._enqueue_keyed([id], payloads, verdicts, [key], ttl_ms, debounce_ms, groups)
         raise_if_refused(id, answer.verdict)
         return answer
 
@@ -190,7 +200,7 @@ class Lanes(QueueBase):
         duplicate, and that job stays in its current lane.
 
         Args:
-            items: any number of (group, JOB id, payload) triples. A group is a branded id of any namespace.
+            items: any number of (group, JOB id, payload) triples.
             keys, ttl_ms, debounce_ms: as for :meth:`emq.Queue.enqueue_many`.
 
         Returns:
@@ -208,27 +218,29 @@ class Lanes(QueueBase):
         Source: lua/lane_enqueue.lua
         Source: lua/key_enqueue.lua, with keys
         """
-        groups: list[str] = []
+        lanes: list[Lane] = []
         ids: list[str] = []
-        payloads: list[object] = []
+        given_payloads: list[object] = []
         for item in items:
             try:
                 group, id, payload = item
             except (TypeError, ValueError) as error:
                 raise item_shape_error(item, "a triple of group, JOB id and payload") from error
-            groups.append(group)
+            lanes.append(group)
             ids.append(id)
-            payloads.append(payload)
+            given_payloads.append(payload)
         if not ids:
             raise EmptyPipeline("there is nothing to enqueue")
-        verdicts = _refuse_invalid_items(groups, ids)
+        groups, payloads, verdicts = _place_items(lanes, ids, given_payloads)
         if not (keys is None and ttl_ms is None and debounce_ms is None):
             return await self._enqueue_keyed(ids, payloads, verdicts, keys, ttl_ms, debounce_ms, groups)
         bodies = encode_payloads(payloads, verdicts)
         keys, columns = (self._keys.ring, self._keys.base), (groups, ids, bodies)
         return await self._flush("lane_enqueue", keys, columns, verdicts, read_verdict, bodies)
 
-    async def enqueue_at(self, group: str, id: str, payload: str | bytes, at_ms: int | datetime) -> Admission:
+    async def enqueue_at(
+        self, group: Lane, id: str, payload: str | bytes, at_ms: int | datetime
+    ) -> Admission:
         """Schedule a job for ``at_ms``, given as Unix milliseconds or a datetime.
 
         If that time is in the past, the job is due immediately.
@@ -246,7 +258,7 @@ class Lanes(QueueBase):
 
     async def enqueue_in(
         self,
-        group: str,
+        group: Lane,
         id: str,
         payload: str | bytes,
         delay: Span | None = None,
@@ -375,23 +387,24 @@ class Lanes(QueueBase):
             _generation,
         )
 
-    async def pause(self, group: str) -> bool:
+    async def pause(self, group: Lane) -> bool:
         """Pause a lane, so that workers claim none of its jobs. Return false if it was already paused.
 
         Active jobs keep running.
 
         Source: lua/lane_pause.lua
         """
-        return await self._change_lane("lane_pause", (self._keys.paused, self._keys.ring), gate_group(group))
+        return await self._change_lane("lane_pause", (self._keys.paused, self._keys.ring), lane_id(group))
 
-    async def resume(self, group: str) -> bool:
+    async def resume(self, group: Lane) -> bool:
         """Allow claims from a paused lane again, and wake a worker. Return false if it was not paused.
 
         Source: lua/lane_resume.lua
         """
+        group = lane_id(group)
         return await self._change_lane("lane_resume", (self._keys.paused, self._keys.lane(group)), group)
 
-    async def limit(self, group: str, at_most: int, *, ordered: bool = False) -> None:
+    async def limit(self, group: Lane, at_most: int, *, ordered: bool = False) -> None:
         """Limit how many jobs of a lane may be in flight. Jobs that are already in flight continue.
 
         Args:
@@ -404,7 +417,7 @@ class Lanes(QueueBase):
         Source: lua/lane_limit.lua
         """
         args = (
-            gate_group(group),
+            lane_id(group),
             require_positive(at_most, "a limit"),
             int(require_bool(ordered, "ordered")),
         )
@@ -412,23 +425,24 @@ class Lanes(QueueBase):
             raise MalformedArgument(f"an ordered lane must have a limit of 1, not {at_most}")
         await self._change_lane("lane_limit", (self._keys.glimit, self._keys.ring), *args)
 
-    async def unlimit(self, group: str) -> bool:
+    async def unlimit(self, group: Lane) -> bool:
         """Remove a lane's concurrency limit and strict ordering. Return whether the lane had a limit.
 
         Source: lua/lane_unlimit.lua
         """
+        group = lane_id(group)
         return await self._change_lane("lane_unlimit", (self._keys.glimit, self._keys.lane(group)), group)
 
-    async def rate(self, group: str, jobs: int, *, per_ms: Milliseconds = 1_000) -> None:
+    async def rate(self, group: Lane, jobs: int, *, per_ms: Milliseconds = 1_000) -> None:
         """Allow at most ``jobs`` claims from a lane in any ``per_ms`` milliseconds; 0 removes the limit.
 
         The limit works like `emq.Admin.rate`, and does not slow the other lanes.
 
         Source: lua/rate.lua
         """
-        await set_rate(self._conn, self._keys, gate_group(group), jobs, per_ms)
+        await set_rate(self._conn, self._keys, lane_id(group), jobs, per_ms)
 
-    async def weight(self, group: str, jobs_a_turn: int) -> None:
+    async def weight(self, group: Lane, jobs_a_turn: int) -> None:
         """Set how many jobs are claimed from a lane in each turn, from 1 (the default) to 1,000.
 
         Source: lua/lane_weight.lua
@@ -437,9 +451,9 @@ class Lanes(QueueBase):
             raise MalformedArgument(
                 f"a weight must be an integer from 1 to {MAX_WEIGHT:,}, not {short_repr(jobs_a_turn)}"
             )
-        await self._change_lane("lane_weight", (self._keys.gweight,), gate_group(group), jobs_a_turn)
+        await self._change_lane("lane_weight", (self._keys.gweight,), lane_id(group), jobs_a_turn)
 
-    async def reassign(self, id: str, group: str) -> bool:
+    async def reassign(self, id: str, group: Lane) -> bool:
         """Move a waiting, scheduled or dead job to another lane, where it takes its place in id order.
 
         Return false if the job was already in that lane.
@@ -450,7 +464,7 @@ class Lanes(QueueBase):
 
         Source: lua/lane_reassign.lua
         """
-        k = self._keys
+        k, group = self._keys, lane_id(group)
         keys = (k.job(id), k.lane(group), k.base)
         with about(id):
             reply = await self._conn.run(script("lane_reassign"), keys, (id, group))
@@ -458,7 +472,7 @@ class Lanes(QueueBase):
             raise Gone(f"{id} has no row: it was completed or removed")
         return bool(reply == 1)
 
-    async def drain(self, group: str, *, progress: Progress | None = None) -> int:
+    async def drain(self, group: Lane, *, progress: Progress | None = None) -> int:
         """Delete the jobs waiting in a lane, except children of flows, and return the number deleted.
 
         Jobs are deleted in steps of 200, so jobs that are enqueued during the call may also be deleted. ``progress`` is
@@ -466,14 +480,15 @@ class Lanes(QueueBase):
 
         Source: lua/drain.lua
         """
+        group = lane_id(group)
         return await drain(self._conn, self._keys, self._keys.lane(group), group, progress)
 
-    async def reap_group(self, group: str, limit: int = 100) -> int:
+    async def reap_group(self, group: Lane, limit: int = 100) -> int:
         """Requeue up to ``limit`` of one lane's jobs whose leases have expired, and return the number requeued.
 
         Source: lua/lane_reap.lua
         """
-        k = self._keys
+        k, group = self._keys, lane_id(group)
         remaining, offset = require_positive(limit, "limit"), 0
         while remaining > 0:
             args = (group, offset, min(remaining, MOVE_SLICE))
@@ -521,18 +536,25 @@ class Lanes(QueueBase):
                 problems, unlisted = problems + lost_count, unlisted[checked_count:]
         return int(problems) + await sweep(self._conn, k, apply=apply)
 
-    async def depth(self, group: str) -> int:
+    async def depth(self, group: Lane) -> int:
         """Return the number of jobs waiting in a lane."""
-        return int(await self._conn.command("ZCARD", self._keys.lane(group)))
+        return int(await self._conn.command("ZCARD", self._keys.lane(lane_id(group))))
 
-    async def depths(self, groups: Iterable[str] | None = None) -> dict[str, int]:
-        """Return the number of waiting jobs in each of ``groups``, or in every non-empty lane.
+    async def depths(self, groups: Iterable[Lane] | None = None) -> dict[str, int]:
+        """Return the number of waiting jobs in each of ``groups``, or in every non-empty lane by its group id.
 
         Each round trip reads up to 500 lanes, so the result is not an atomic snapshot.
         """
-        wanted = await self._index.waiting() if groups is None else [gate_group(group) for group in groups]
-        depths = dict(zip(wanted, await self._index.on_each("ZCARD", wanted), strict=True))
-        return depths if groups is not None else {group: depth for group, depth in depths.items() if depth}
+        if groups is None:
+            ids = await self._index.waiting()
+            depths = zip(ids, await self._index.on_each("ZCARD", ids), strict=True)
+            return {group: depth for group, depth in depths if depth}
+        if isinstance(groups, str):
+            raise MalformedArgument(
+                f"groups must be a list of lanes, not {groups!r:.60}; for one lane, use depth"
+            )
+        wanted = {name or group: group for group, name in map(resolve, groups)}
+        return dict(zip(wanted, await self._index.on_each("ZCARD", [*wanted.values()]), strict=True))
 
     async def parked(self) -> list[str]:
         """Return the paused groups in sorted order, including those with no jobs."""

@@ -14,7 +14,7 @@ from ..connection.resp import Reply, ServerError, checked
 from ..connection.transport import Transport
 from ..durations import Milliseconds, one_duration
 from ..errors import EmqError, Gone, MalformedArgument, ServerRefused
-from ..ids import gate_group, mint, unix_ms
+from ..ids import mint, unix_ms
 from ..keys import Keyspace
 from ..limits import REPEAT_CHARS, require_length
 from ..results import Refused
@@ -22,6 +22,7 @@ from ..scripts import script
 from ..support.digits import read_number
 from ..support.escaping import sanitize_record
 from .admin import parse_scores
+from .lane_names import Lane, resolve, with_name
 from .validation import encode_payload, require_bool, require_positive
 
 PAGE_SIZE = 1_000
@@ -114,7 +115,7 @@ class Repeats:
         payload: str | bytes | None = None,
         *,
         every_ms: Milliseconds | None = None,
-        group: str | None = None,
+        group: Lane | None = None,
         overlap: bool = True,
     ) -> bool:
         """Enqueue ``payload`` at a fixed interval, starting one interval from now.
@@ -150,7 +151,7 @@ class Repeats:
         payload: str | bytes,
         *,
         tz: str = "UTC",
-        group: str | None = None,
+        group: Lane | None = None,
         overlap: bool = True,
     ) -> bool:
         """Enqueue ``payload`` on a cron schedule. This requires the ``cronsim`` package.
@@ -296,17 +297,17 @@ class Repeats:
         schedule: str,
         first_due_ms: int,
         payload: str | bytes | None,
-        group: str | None,
+        group: Lane | None,
         overlap: bool,
     ) -> bool:
         require_length(str(name), REPEAT_CHARS, "the name of a repeat")
-        lane = "" if group is None else gate_group(group)
+        lane, lane_name = ("", "") if group is None else resolve(group)
         args = (
             name,
             field,
             schedule,
             first_due_ms,
-            encode_payload(payload),
+            with_name(encode_payload(payload), lane_name),
             lane,
             int(require_bool(overlap, "overlap")),
             "",

@@ -1,4 +1,4 @@
-"""Finds a queue's jobs by task, and groups its dead letters by task and error.
+"""Finds a queue's jobs by task or lane, and groups its dead letters by task, error and lane.
 
 Jobs are not indexed by task, because maintaining an index would slow down every job. A search reads the jobs in steps
 instead. It therefore takes time in proportion to their number, but never blocks the server for longer than one step.
@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import re
+from collections import Counter
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple, TypeAlias
@@ -22,7 +23,10 @@ from ..support.digits import read_number
 from .admin import parse_scores
 from .batches import Progress
 from .dead_letter_log import HEAD_BYTES, task_name
+from .declarations import TASK_LANES
 from .jobs import Queue
+from .lane_names import lane_id, read_name
+from .priorities import APP_RANKS, DJANGO_RANKS
 from .views import State
 
 NO_TASK = "(no task)"
@@ -32,7 +36,9 @@ STEP_JOBS = 250
 STEP_SETS = 100
 
 MAX_GROUPS = 10_000
-"""`Search.dead_groups` counts at most this many tasks, and this many kinds of error. It leaves out any others."""
+"""`Search.dead_summary` counts at most this many tasks, and this many kinds of error. It leaves out any others."""
+
+MAX_DEAD_LANES = 100
 
 ListedState: TypeAlias = Literal["pending", "active", "scheduled", "dead", "parents"]
 
@@ -92,7 +98,7 @@ def error_kind(reason: str) -> str:
 
 
 class Label(NamedTuple):
-    """What a search reads about one job: its task, its last error and its state.
+    """What a search reads about one job: its task, its last error, its state and its lane.
 
     ``died_ms`` is when the job was dead-lettered, or when it was created if no such time was recorded.
     """
@@ -102,23 +108,27 @@ class Label(NamedTuple):
     reason: str
     died_ms: int
     state: str
+    group: str = ""
+    lane_name: str = ""
 
 
 @dataclass(frozen=True, slots=True)
 class Selection:
-    """A filter that matches the jobs of one task.
+    """A filter that matches the jobs of a task, of a lane, or of both. An empty ``task`` or ``lane`` matches any.
 
     If ``kind`` is given, a job's error must have that :func:`error_kind`. If ``until_ms`` is given, the job must have
-    been dead-lettered by that time.
+    been dead-lettered by that time. ``lane`` is a lane's name or its group id.
     """
 
-    task: str
+    task: str = ""
     kind: str = ""
     until_ms: int | None = None
+    lane: str = ""
 
     def __contains__(self, job: Label) -> bool:
         return (
-            job.task == self.task
+            (not self.task or job.task == self.task)
+            and (not self.lane or job.group == lane_id(self.lane))
             and (self.until_ms is None or job.died_ms <= self.until_ms)
             and (not self.kind or error_kind(job.reason) == self.kind)
         )
@@ -147,6 +157,41 @@ class DeadGroup:
             self.reason, self.died_ms = job.reason, job.died_ms
 
 
+class DeadLane(NamedTuple):
+    """The dead letters of one lane: their number, and the label of the most recent one."""
+
+    group: str
+    name: str
+    jobs: int
+    latest: Label
+
+
+class DeadSummary(NamedTuple):
+    """Dead letters counted by task and by lane, largest group first.
+
+    ``lanes`` has the first `MAX_DEAD_LANES` of ``lane_count`` lanes. It omits the lanes of priorities and task limits.
+    """
+
+    tasks: list[DeadGroup]
+    lanes: list[DeadLane]
+    lane_count: int
+
+
+class _LaneTally:
+    """Counts dead letters by lane. Every lane is counted exactly, so it keeps no error text for any."""
+
+    def __init__(self) -> None:
+        self.counts: Counter[str] = Counter()
+        self.names: dict[str, str] = {}
+        self.latest: dict[str, tuple[int, str]] = {}
+
+    def add(self, job: Label) -> None:
+        if is_valid(group := job.group) and not group.startswith((APP_RANKS, DJANGO_RANKS, TASK_LANES)):
+            self.counts[group] += 1
+            self.names[group] = job.lane_name or self.names.get(group, "")
+            self.latest[group] = max((job.died_ms, job.id), self.latest.get(group, (0, "")))
+
+
 class Search:
     """Searches the jobs of one queue. If a method's ``selection`` is ``None``, every job matches."""
 
@@ -165,8 +210,16 @@ class Search:
             rows += await self._queue.conn.run(script("labels"), (self._keys.dead, self._keys.base), args)
         tasks = {call: task_name(call) or NO_TASK for call in {row[0] for row in rows}}
         return [
-            Label(id, tasks[call], _text(reason), read_number(died) or parse(id).unix_ms, _text(state))
-            for id, (call, reason, died, state) in zip(ids, rows, strict=True)
+            Label(
+                id,
+                tasks[call],
+                _text(reason),
+                read_number(died) or parse(id).unix_ms,
+                _text(state),
+                group := _text(stored_group),
+                read_name(group, call),
+            )
+            for id, (call, reason, died, state, stored_group) in zip(ids, rows, strict=True)
         ]
 
     async def each_label(self, ids: Sequence[str]) -> AsyncIterator[Label]:
@@ -206,7 +259,9 @@ class Search:
         # Pending jobs are spread over lanes, so `Admin.browse_ids` reads every lane again for each page. It is cheaper
         # to read the ids of all pending jobs once.
         if state == "pending":
-            ids = [id for id in await self.waiting_ids() if not before or id < before]
+            lane = selection.lane and self._keys.lane(lane_id(selection.lane))
+            waiting = await (self.scan(lane) if lane else self.waiting_ids())
+            ids = [id for id in waiting if not before or id < before]
             async for job in self.each_label(sorted(ids, reverse=True)):
                 if job in selection:
                     found[job.id] = None
@@ -216,7 +271,7 @@ class Search:
         page = await admin.browse_ids(state, STEP_JOBS, before=before)
         while page:
             ids = list(page)
-            found |= {id: page[id] for id in await self._matching(ids, selection)}
+            found |= {id: page[id] for id in await self.matching(ids, selection)}
             if len(found) >= limit or len(ids) < STEP_JOBS:
                 break
             page = {}
@@ -237,18 +292,20 @@ class Search:
         letters = self._queue.dead_letters
         newest = max(await letters.ids(newest=True), default="")
         while page := [id for id in await letters.ids(STEP_JOBS, after=after) if id <= newest]:
-            if matches := await self._matching(page, selection):
+            if matches := await self.matching(page, selection):
                 yield matches
             after = page[-1]
 
-    async def dead_groups(self, selection: Selection | None = None) -> list[DeadGroup]:
-        """Count the matching dead letters of each task, largest group first."""
+    async def dead_summary(self, selection: Selection | None = None) -> DeadSummary:
+        """Count the matching dead letters of each task and of each lane."""
+        tally = _LaneTally()
         tasks: dict[str, DeadGroup] = {}
         errors: dict[tuple[str, str], DeadGroup] = {}
         async for page in self.dead_ids():
             for job in await self.labels(page):
                 if selection is not None and job not in selection:
                     continue
+                tally.add(job)
                 if job.task not in tasks:
                     if len(tasks) == MAX_GROUPS:
                         continue
@@ -261,7 +318,14 @@ class Search:
                     errors[key].add(job)
         for error in sorted(errors.values(), key=_largest_first):
             tasks[error.task].errors.append(error)
-        return sorted(tasks.values(), key=_largest_first)
+        largest = tally.counts.most_common(MAX_DEAD_LANES)
+        examples = await self.labels([tally.latest[group][1] for group, _ in largest])
+        # An example may have died again since it was counted, so keep the time that was counted.
+        lanes = [
+            DeadLane(group, tally.names[group], count, job._replace(died_ms=tally.latest[group][0]))
+            for (group, count), job in zip(largest, examples, strict=True)
+        ]
+        return DeadSummary(sorted(tasks.values(), key=_largest_first), lanes, len(tally.counts))
 
     async def purge(self, selection: Selection, progress: Progress) -> int:
         """Delete the matching dead letters, and return their number. A job that was requeued meanwhile is kept."""
@@ -273,7 +337,8 @@ class Search:
             progress(deleted_count)
         return deleted_count
 
-    async def _matching(self, ids: list[str], selection: Selection | None) -> list[str]:
+    async def matching(self, ids: list[str], selection: Selection | None) -> list[str]:
+        """Return those of these ids whose jobs match, in input order."""
         return ids if selection is None else [job.id for job in await self.labels(ids) if job in selection]
 
 

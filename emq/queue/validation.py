@@ -7,11 +7,12 @@ from datetime import datetime
 from typing import cast
 
 from ..durations import Milliseconds, as_ms
-from ..errors import MalformedArgument, MalformedPayload, ServerRefused
+from ..errors import MalformedArgument, MalformedId, MalformedPayload, ServerRefused
 from ..ids import is_valid, surely_valid
 from ..limits import KEY_CHARS, MIB, VALUE_BYTES, is_oversized, require_length
 from ..results import Admission, Refused, Verdict
 from ..support.digits import short_repr
+from .lane_names import Lane, Payload, resolve, with_name
 
 
 def require_positive(number: int, name: str) -> int:
@@ -75,7 +76,15 @@ def to_unix_ms(moment: int | datetime) -> int:
 NOT_A_JOB = Refused(
     "kind", "a job id must be JOB followed by 11 base62 digits: create one with emq.mint('JOB')"
 )
-NOT_A_GROUP = Refused("kind", "the group id is invalid: create one with emq.group('CUS', 7)")
+
+
+def place_in_lane(lane: Lane, payload: Payload) -> tuple[str, Payload, Refused | None]:
+    """Return a lane's group id, the payload with the lane's name, and a refusal if the lane is invalid."""
+    try:
+        group, name = resolve(lane)
+    except MalformedId as error:
+        return "", payload, Refused("kind", str(error))
+    return group, with_name(payload, name), None
 
 
 def encode_payload(payload: object) -> bytes:

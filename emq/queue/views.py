@@ -5,9 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
+from typing import Any
 
 from ..ids import is_valid, parse
 from ..support.digits import read_number
+from .calls import read_arguments
+from .dead_letter_log import task_name
+from .lane_names import read_name
 
 
 class State(StrEnum):
@@ -89,6 +93,7 @@ class LaneRow:
         limit: the maximum number of active jobs, or ``None``.
         weight: the number of jobs per turn.
         ordered: whether later jobs wait for an earlier job's retries.
+        name: the lane's name, or ``None`` if no job with that name was found.
     """
 
     group: str
@@ -99,6 +104,7 @@ class LaneRow:
     weight: int
     paused: bool
     ordered: bool = False
+    name: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -164,7 +170,7 @@ class DeadLetter:
     Attributes:
         id: the JOB id.
         payload: the bytes it was enqueued with.
-        group: the lane it came from, if any.
+        group: the group id of the lane it came from, if any.
         reason: the error of its last failure.
         claims: the number of times the job was claimed.
         stalled: the number of times the job's lease expired.
@@ -185,6 +191,24 @@ class DeadLetter:
     died_ms: int | None
     history: tuple[Failure, ...]
     traceback: str = ""
+
+    @property
+    def lane(self) -> str | None:
+        """The name of the job's lane, its group id if the name is unknown, or ``None`` if the job has no lane."""
+        return read_name(self.group, self.payload) or self.group
+
+    @property
+    def task_name(self) -> str | None:
+        """The name of the task that the job calls, or ``None`` if its payload is not a task call."""
+        return task_name(self.payload)
+
+    @property
+    def arguments(self) -> dict[str, Any] | None:
+        """The call's arguments by name, as JSON values, or ``None`` if the payload is not a task call.
+
+        The call of a Django task has the two keys ``args`` and ``kwargs``.
+        """
+        return read_arguments(self.payload)
 
 
 DEAD_FIELDS = (*JOB_ROW_FIELDS, "spent", "lapses", "stalled", "dead_at", "history", "traceback")

@@ -290,6 +290,7 @@ class DeadLetters(_Blocking[dead_letters.DeadLetters]):
     peek: Final = _blocking(dead_letters.DeadLetters.peek)
     requeue: Final = _blocking(dead_letters.DeadLetters.requeue)
     requeue_many: Final = _blocking(dead_letters.DeadLetters.requeue_many)
+    requeue_lane: Final = _blocking(dead_letters.DeadLetters.requeue_lane)
     remove: Final = _blocking(dead_letters.DeadLetters.remove)
     purge: Final = _blocking(dead_letters.DeadLetters.purge)
 

@@ -41,6 +41,7 @@ from ..ids import mint
 from ..monitoring.stats import WorkerStats
 from ..queue.connector import Connector
 from ..queue.jobs import Queue
+from ..queue.lane_names import Lane, resolve, with_name
 from ..queue.validation import encode_payload
 from ..results import Again, Children, Dead, Later, Result, described
 from ..support.background import run_now
@@ -307,7 +308,7 @@ def held_job(
     id: str = "",
     attempt: int = 1,
     max_attempts: int = MAX_ATTEMPTS,
-    group: str | None = None,
+    group: Lane | None = None,
     checkpoint: bytes | None = None,
     children: Children | None = None,
     state: object = None,
@@ -319,6 +320,7 @@ def held_job(
     ``job.records`` is a `LocalRecords`, and ``job.lease.lose()`` simulates a lost lease.
 
     Args:
+        group: the job's lane, by its name or its group id.
         checkpoint: what ``job.restore()`` returns.
         children: what ``job.children()`` returns.
         state: the value of ``job.state``.
@@ -335,7 +337,10 @@ def held_job(
     id = id or mint("JOB")
     lease = Lease(id, attempt, until=now() + LEASE_S, renew_at=now() + LEASE_S, on_lost=None)
     records = LocalRecords(checkpoint, children or Children({}, {}), state, source)
-    return HeldJob(id, encode_payload(payload), attempt, attempt, group, lease, max_attempts, records)
+    group_id, name = (None, "") if group is None else resolve(group)
+    # Only a task's payload can carry a lane's name, so an omitted payload becomes a call without arguments.
+    body = with_name(encode_payload(payload or (name and '{"task":"","arguments":{}}')), name)
+    return HeldJob(id, body, attempt, attempt, group_id, lease, max_attempts, records)
 
 
 def _children_with(results: Mapping[Any, Sequence[object]]) -> tuple[str, Children]:
@@ -346,4 +351,6 @@ def _children_with(results: Mapping[Any, Sequence[object]]) -> tuple[str, Childr
         for task, values in results.items()
         for id, value in zip(ids[task.name], values, strict=True)
     }
-    return json.dumps({"children": ids}), Children(stored, {})
+    return json.dumps({"task": "", "arguments": {}, "children": ids}, separators=(",", ":")), Children(
+        stored, {}
+    )

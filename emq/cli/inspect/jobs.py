@@ -15,11 +15,20 @@ from ...connection.resp import checked
 from ...errors import EmqError
 from ...ids import is_valid
 from ...keys import Keyspace
-from ...monitoring.display import describe_lane, format_age, format_ago, format_call, format_timestamp, text
+from ...monitoring.display import (
+    describe_lane,
+    format_age,
+    format_ago,
+    format_call,
+    format_timestamp,
+    lane_of_job,
+    text,
+)
 from ...monitoring.fleet import Start, read_starts
 from ...monitoring.previews import JSON_LOG_BYTES, PAGE_LOG_BYTES, Previews
 from ...queue.admin import LOG_LINE_LIMIT, Admin
 from ...queue.connector import Connector
+from ...queue.lane_names import lane_id
 from ...queue.search import Search, extract_job_id, read_due_ms
 from ...queue.views import JobRow, State
 from ..shell import (
@@ -29,19 +38,27 @@ from ..shell import (
     Queue,
     Task,
     Url,
+    describe_selection,
     echo,
     print_json,
     program,
     read_from,
+    select,
     show,
+    warn_of_unused_lane,
 )
 from ..unknown_queues import queues_with_job
-from .rows import FIELD_CHARS, REASON_CHARS, Number, print_rows
+from .rows import FIELD_CHARS, REASON_CHARS, Number, lane_fields, print_rows
 
 _MAX_PEEKED_IDS = 20_000
 """The maximum number of IDs that `emq peek` reads across all lanes."""
 
-_FIELD_LABELS = {"remembered_ms": "remembered", "started_ms": "running since", "due_ms": "due"}
+_FIELD_LABELS = {
+    "lane_name": "lane",
+    "remembered_ms": "remembered",
+    "started_ms": "running since",
+    "due_ms": "due",
+}
 
 _FAILURE_PREFIX = re.compile(r"^([0-9]{1,20}) ([0-9]+)", re.MULTILINE)
 
@@ -68,7 +85,8 @@ def peek(
     async def read(conn: Connector) -> list[dict[str, object]]:
         keys = Keyspace(queue)
         if lane:
-            ids = await _peek_ids(conn, [keys.lane(lane)], number)
+            await warn_of_unused_lane(conn, queue, lane)
+            ids = await _peek_ids(conn, [keys.lane(lane_id(lane))], number)
         else:
             groups = await conn.command("LRANGE", keys.ring, 0, number - 1)
             lanes = await _peek_ids(
@@ -86,7 +104,7 @@ def peek(
         rows = [
             (
                 job["id"],
-                describe_lane(str(job["group"] or "")),
+                describe_lane(str(job["group"] or ""), name=str(job.get("lane_name", ""))),
                 job["minted"],
                 job["attempts"],
                 job["payload"],
@@ -119,6 +137,7 @@ def _job_summary(row: JobRow) -> dict[str, object]:
         "attempts": row.claims,
         "group": row.group,
         "payload": text(row.payload),
+        **lane_fields(row.group, row.payload),
     }
 
 
@@ -132,11 +151,13 @@ def browse(
         str, typer.Option(help="Show the next page: pass the last ID of the previous page.")
     ] = "",
     task: Task = None,
+    lane: Lane = None,
 ) -> None:
     """List the jobs in one state, newest first.
 
     Scheduled jobs are sorted by due time and active jobs by lease expiry, latest first.
     """
+    selection = select(task, lane)
     starts: dict[str, Start] = {}
     time_columns = {"active": ["started", "worker"], "scheduled": ["due"]}.get(state, ["created"])
 
@@ -145,12 +166,12 @@ def browse(
         if state is BrowsableState.ACTIVE:
             start = starts.get(job.id)
             times = [format_ago(start.started_ms), start.place] if start else ["unknown"] * 2
-        lane = job.group and f"lane {describe_lane(job.group)}"
-        details = filter(None, (format_call(job.payload), lane, text(job.reason, REASON_CHARS)))
+        place = job.group and f"lane {lane_of_job(job.group, job.payload)}"
+        details = filter(None, (format_call(job.payload), place, text(job.reason, REASON_CHARS)))
         return job.id, *times, "\n".join(details)
 
     async def read(conn: Connector) -> list[str]:
-        due_ms_by_id = await Search(conn.queue(queue)).browse_ids(state.value, task, number, before)
+        due_ms_by_id = await Search(conn.queue(queue)).browse_ids(state.value, selection, number, before)
         if state is BrowsableState.ACTIVE:
             starts.update(await read_starts(conn.queue(queue)))
         await print_rows(
@@ -166,8 +187,8 @@ def browse(
     ids = read_from(url, read, queue)
     if len(ids) == number:
         echo(f"emq: there may be more: --before {ids[-1]}", err=True)
-    elif task and not (ids or before):
-        echo(f"emq: no {state} job in {queue} has the task {task.task}", err=True)
+    elif selection and not (ids or before):
+        echo(f"emq: no {state} job in {queue} has {describe_selection(selection)}", err=True)
 
 
 def job(
@@ -197,6 +218,7 @@ def job(
         # The state is derived from the queue's sorted sets, and overrides the job hash's `state` field.
         details: dict[str, object] = {
             **fields,
+            **lane_fields(fields.get("group"), row.get("payload", b"")),
             "id": id,
             "state": str(state),
             "log": log.lines if "payload" in row else [],

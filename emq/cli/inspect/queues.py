@@ -19,13 +19,15 @@ from rich.live import Live
 from rich.table import Table
 
 from ...errors import ServerRefused
-from ...monitoring.display import format_age, format_rate, lane_name
+from ...monitoring.display import format_age, format_rate
 from ...monitoring.facts import Snapshot, take_snapshot
 from ...monitoring.findings import Kind
 from ...monitoring.journal import watched_queues
 from ...monitoring.status import Status, signs_of_no_worker
 from ...queue.admin import Admin
 from ...queue.connector import Connector
+from ...queue.lane_lookup import names_of_lanes
+from ...queue.lane_names import spell_lane
 from ...queue.lanes import Lanes
 from ..shell import (
     DEFAULT_URL,
@@ -244,20 +246,24 @@ async def _samples(conn: Connector, queue: str) -> AsyncIterator[dict[str, Any]]
             rates["failed_per_s"] = round((counts.failed - old_counts.failed) / (now - old_at), 1)
         old_counts, old_at = counts, now
         depths = sorted((await Lanes(conn, queue).depths()).items(), key=lambda lane: (-lane[1], lane[0]))
+        deepest = dict(depths[:MAX_LANES_SHOWN])
+        names = await names_of_lanes(conn.queue(queue), deepest)
         yield {
             "queue": queue,
             "paused": await admin.paused(),
             **asdict(counts),
             **rates,
             "oldest_ms": asdict(ages),
-            "lanes": dict(depths[:MAX_LANES_SHOWN]),
+            "lanes": deepest,
+            **({"lane_names": names} if names else {}),
         }
 
 
 def _render_sample(sample: dict[str, Any]) -> Group:
     rates = (f"{sample['completed_per_s']:,.1f}", f"{sample['failed_per_s']:,.1f}")
     overdue = format_age(sample["oldest_ms"]["overdue"])
-    lanes = [(lane_name(group), depth) for group, depth in sample["lanes"].items()]
+    names = sample.get("lane_names", {})
+    lanes = [(spell_lane(group, names.get(group, "")), depth) for group, depth in sample["lanes"].items()]
     return Group(
         _state_table(sample),
         table("throughput", ("completed/s", "failed/s", "overdue"), [(*rates, overdue)]),

@@ -10,6 +10,7 @@ import typer
 
 from ...monitoring.display import text
 from ...queue.dead_letter_log import task_name
+from ...queue.lane_names import read_name
 from ...queue.repeats import Repeat
 from ...queue.views import DeadLetter, JobRow
 from ..shell import (
@@ -30,9 +31,15 @@ Row = TypeVar("Row", JobRow, DeadLetter, Repeat)
 
 
 def json_fields(row: Row) -> dict[str, object]:
-    """Return a row's fields for ``--json``, with its ``task`` if it has one."""
+    """Return a row's fields for ``--json``, with its ``task`` and its ``lane_name`` if it has them."""
     task = task_name(row.payload)
-    return {**asdict(row), "payload": text(row.payload, FIELD_CHARS), **({"task": task} if task else {})}
+    fields = {**asdict(row), "payload": text(row.payload, FIELD_CHARS), **({"task": task} if task else {})}
+    return fields | lane_fields(row.group, row.payload)
+
+
+def lane_fields(group: str | None, payload: bytes) -> dict[str, str]:
+    """Return the field ``lane_name``, or no field if the job's lane has no name."""
+    return {"lane_name": name} if (name := read_name(group, payload)) else {}
 
 
 async def print_rows(

@@ -16,6 +16,7 @@ from ...monitoring.display import (
     format_run,
     format_schedule,
     format_timestamp,
+    lane_of_job,
     text,
 )
 from ...monitoring.journal import read_last_runs
@@ -30,12 +31,14 @@ from ..operate import cancel_repeat, run_repeat
 from ..shell import (
     DEFAULT_URL,
     Json,
+    Lane,
     Queue,
     Url,
     echo,
     print_json,
     read_from,
     show,
+    warn_of_unused_lane,
 )
 from .rows import Number, print_rows
 
@@ -46,34 +49,40 @@ def lanes(
     as_json: Json = False,
     number: Number = 50,
     offset: Annotated[int, typer.Option(min=0, help="Skip this many lanes.")] = 0,
+    lane: Lane = None,
 ) -> None:
     """List the lanes that have jobs, have a limit or are paused, largest backlog first."""
-    end = offset + number
 
     async def read(conn: Connector) -> tuple[list[LaneRow], dict[str, str]]:
-        found = await Admin(conn, queue).browse_lanes(end + 1)
-        return found, await tasks_of_lanes(conn.queue(queue), [lane.group for lane in found[offset:end]])
+        if lane:
+            await warn_of_unused_lane(conn, queue, lane)
+            found = [await Admin(conn, queue)._lane_row(lane)]
+        else:
+            found = await Admin(conn, queue).browse_lanes(number + 1, offset=offset)
+        return found, await tasks_of_lanes(conn.queue(queue), [row.group for row in found])
 
     lane_rows, tasks = read_from(url, read, queue)
     if as_json:
-        for lane in lane_rows[offset:end]:
-            print_json(asdict(lane))
+        for row in lane_rows[:number]:
+            fields = asdict(row)
+            name = fields.pop("name")
+            print_json(fields | ({"lane_name": name} if name else {}))
     else:
         rows = [
             (
-                describe_lane(lane.group, tasks.get(lane.group)),
-                lane.depth,
-                lane.in_flight,
-                "1, ordered" if lane.ordered else lane.limit or "-",
-                format_rate(lane.rate),
-                lane.weight,
-                lane.paused,
+                describe_lane(row.group, tasks.get(row.group), row.name),
+                row.depth,
+                row.in_flight,
+                "1, ordered" if row.ordered else row.limit or "-",
+                format_rate(row.rate),
+                row.weight,
+                row.paused,
             )
-            for lane in lane_rows[offset:end]
+            for row in lane_rows[:number]
         ]
         show(f"{queue}: lanes", ("lane", "waiting", "active", "limit", "rate", "weight", "paused"), rows)
-    if len(lane_rows) > end:
-        echo(f"emq: there are more: --offset {end}", err=True)
+    if len(lane_rows) > number:
+        echo(f"emq: there are more: --offset {offset + number}", err=True)
 
 
 def repeats(
@@ -103,7 +112,7 @@ async def _print_repeats(conn: Connector, queue: str, as_json: bool) -> None:
     runs = await read_last_runs(conn.queue(queue), [name.decode(errors="replace") for name, _ in schedule])
 
     def cells(repeat: Repeat) -> Sequence[object]:
-        lane = repeat.group and f"lane {describe_lane(repeat.group)}"
+        lane = repeat.group and f"lane {lane_of_job(repeat.group, repeat.payload)}"
         payload = (
             "" if task_name(repeat.payload) == repeat.name.rpartition(":")[2] else format_call(repeat.payload)
         )

@@ -3,21 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from urllib.parse import quote
 
-from ...monitoring.display import describe_lane, format_count, text
+from ...monitoring.display import format_count, lane_name, text
 from ...monitoring.work_names import work_name
-from ...queue.dead_letter_log import task_name
-from ...queue.search import DeadGroup, Selection
+from ...queue.search import DeadGroup, DeadLane, DeadSummary, Selection
 from ...queue.settling import ERROR_LENGTH
 from ...queue.views import DeadLetter
 from ..markup import (
+    Content,
     Html,
     ago,
     button,
     collapsed,
     join,
     row_form,
+    table,
     tag,
 )
 from ..paging import Pager
@@ -25,7 +27,9 @@ from .parts import (
     DETAIL_CHARS,
     PREVIEW_CHARS,
     failures,
+    job_lane_link,
     job_link,
+    lane_search,
     list_url,
     next_page_link,
     preview,
@@ -33,20 +37,49 @@ from .parts import (
 
 _ERRORS_PER_TASK = 5
 _OPEN_GROUPS = 6
+_LANE_COLUMNS = ("Lane", "Dead letters", "Latest error", "")
 
 
-def groups(name: str, tasks: Sequence[DeadGroup], pager: Pager) -> Html:
-    """Render the number of dead letters of each task and error, with a button that requeues them."""
-    cards = [_task_card(name, task, f"-{index}") for index, task in enumerate(pager.rows(tasks))]
+def groups(name: str, summary: DeadSummary, selection: Selection, pager: Pager) -> Html:
+    """Render the number of dead letters of each task, error and lane, with buttons that requeue them."""
+    tasks, lane = summary.tasks, selection.lane
+    cards = [_task_card(name, task, lane, f"-{index}") for index, task in enumerate(pager.rows(tasks))]
     first, others = cards[:_OPEN_GROUPS], cards[_OPEN_GROUPS:]
     rest = join(tag("ul", others, class_="groups") if others else None, pager.links(len(tasks)))
     return join(
         tag("ul", first, class_="groups") if first else None,
         collapsed(format_count(len(tasks) - len(first), "more task"), rest) if others else rest,
+        _lanes(name, summary, selection) if summary.lanes and not (lane and len(tasks) == 1) else None,
     )
 
 
-def _task_card(name: str, task: DeadGroup, key: str) -> Html:
+def _lanes(name: str, summary: DeadSummary, selection: Selection) -> Html:
+    """Render the lanes with the most dead letters. Each link and button keeps to the page's task and error."""
+    rows = [_lane_row(name, lane, replace(selection, lane=lane.name or lane.group)) for lane in summary.lanes]
+    first, others = rows[:_OPEN_GROUPS], rows[_OPEN_GROUPS:]
+    label = format_count(summary.lane_count - len(first), "more lane")
+    omitted = f"Only the {len(rows):,} largest are listed. To see another lane, enter its name."
+    rest = join(table(_LANE_COLUMNS, others), tag("p", omitted) if summary.lane_count > len(rows) else None)
+    return tag(
+        "section",
+        tag("h2", "By lane"),
+        table(_LANE_COLUMNS, first),
+        collapsed(label, rest) if others else None,
+        None if selection.lane else lane_search(name, "dead"),
+    )
+
+
+def _lane_row(name: str, lane: DeadLane, selection: Selection) -> Sequence[Content]:
+    url, latest = list_url(name, "dead", selection), lane.latest
+    return (
+        tag("a", lane_name(selection.lane), href=url, title=lane.group, class_="lane"),
+        lane.jobs,
+        tag("p", text(latest.reason, PREVIEW_CHARS), " ", tag("small", ago(latest.died_ms))),
+        _requeue_form(name, replace(selection, until_ms=latest.died_ms), lane.jobs, f"-{lane.group}"),
+    )
+
+
+def _task_card(name: str, task: DeadGroup, lane: str, key: str) -> Html:
     errors = task.errors[:_ERRORS_PER_TASK]
     other_count = task.count - sum(error.count for error in errors)
     rows = [
@@ -55,36 +88,48 @@ def _task_card(name: str, task: DeadGroup, key: str) -> Html:
             tag("b", error.count),
             tag(
                 "p",
-                _group_link(name, error, error.reason or "No reason was recorded."),
+                _group_link(name, error, lane, error.reason or "No reason was recorded."),
                 tag("small", " latest example, ", ago(error.died_ms)),
             ),
-            _requeue_form(name, error, f"{key}-{index}") if error.count < task.count else None,
+            _requeue_form(name, _counted(error, lane), error.count, f"{key}-{index}")
+            if error.count < task.count
+            else None,
         )
         for index, error in enumerate(errors)
     ]
-    heading = tag("h2", _group_link(name, task, work_name(name, task.task)))
+    heading = tag("h2", _group_link(name, task, lane, work_name(name, task.task)))
     return tag(
         "li",
-        tag("header", heading, _requeue_form(name, task, key, class_="good")),
+        tag("header", heading, _requeue_form(name, _counted(task, lane), task.count, key, class_="good")),
         rows,
         tag("div", tag("b", other_count), tag("p", "Other errors")) if other_count else None,
     )
 
 
-def _group_link(name: str, group: DeadGroup, label: str) -> Html:
-    return tag(
-        "a", text(label, PREVIEW_CHARS), href=list_url(name, "dead", Selection(group.task, group.kind))
-    )
+def _counted(group: DeadGroup, lane: str) -> Selection:
+    """Return the selection of a group's jobs. Those that die later were not counted."""
+    return Selection(group.task, group.kind, group.died_ms, lane)
 
 
-def _requeue_form(name: str, group: DeadGroup, key: str, **attributes: str) -> Html:
-    question = f"Run {format_count(group.count, 'job')} of {text(work_name(name, group.task))} again?"
+def _group_link(name: str, group: DeadGroup, lane: str, label: str) -> Html:
+    return tag("a", text(label, PREVIEW_CHARS), href=list_url(name, "dead", _counted(group, lane)))
+
+
+def _requeue_form(name: str, selection: Selection, count: int, key: str, **attributes: str) -> Html:
+    question = f"Run {format_count(count, 'job')}{describe_scope(name, selection)} again?"
     return row_form(
-        button(f"Requeue {group.count:,}", "requeue-group", confirm=question, key=key, **attributes),
-        task=quote(group.task),
-        error=quote(group.kind),
-        until=group.died_ms,  # jobs that die later were not counted
+        button(f"Requeue {count:,}", "requeue-group", confirm=question, key=key, **attributes),
+        task=quote(selection.task),
+        error=quote(selection.kind),
+        until=selection.until_ms or 0,
+        **({"lane": selection.lane} if selection.lane else {}),
     )
+
+
+def describe_scope(name: str, selection: Selection) -> str:
+    """Return the words that follow a number of jobs, such as `` of send in lane acme``."""
+    task = f" of {text(work_name(name, selection.task))}" if selection.task else ""
+    return f"{task} in lane {lane_name(selection.lane)}" if selection.lane else task
 
 
 def dead(name: str, selection: Selection | None, letters: Sequence[DeadLetter], count: int) -> Html:
@@ -115,8 +160,9 @@ def dead(name: str, selection: Selection | None, letters: Sequence[DeadLetter], 
 
 
 def _dead_letter_card(name: str, letter: DeadLetter) -> Html:
-    facts = [
-        f"lane {describe_lane(letter.group, task_name(letter.payload))}" if letter.group else None,
+    facts: list[Content] = [
+        letter.group
+        and ["lane ", job_lane_link(name, "dead", letter.group, letter.payload, letter.task_name)],
         format_count(letter.claims, "claim"),
         f"{format_count(letter.stalled, 'lease')} expired" if letter.stalled else None,
     ]

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from urllib.parse import quote
 
 from ...ids import parse
-from ...monitoring.display import describe_lane, format_count, format_timestamp, text
+from ...monitoring.display import format_count, format_timestamp, text
 from ...monitoring.fleet import CANCELLED_RUN_NOTE, Start
 from ...monitoring.previews import Excerpt
 from ...monitoring.work_names import work_name
@@ -32,6 +32,7 @@ from .parts import (
     DETAIL_CHARS,
     PREVIEW_CHARS,
     failures,
+    job_lane_link,
     job_link,
     list_url,
     next_page_link,
@@ -60,7 +61,7 @@ def jobs(
     rows: list[Sequence[Content]] = [
         (
             job_link(name, job.id),
-            job.group and describe_lane(job.group),
+            job.group and job_lane_link(name, state, job.group, job.payload),
             ago(job.minted_ms),
             *(_start_cells(starts.get(job.id)) if state == "active" else []),
             *([ago(job.due_ms)] if time_columns else []),
@@ -145,7 +146,7 @@ def job(
         ),
         ("Task", (task := task_name(payload or b"")) and task_link(name, task)),
         *(zip(("Started", "Worker"), _start_cells(start), strict=True) if start else ()),
-        ("Lane", describe_lane(row["group"].decode(errors="replace")) if "group" in row else None),
+        ("Lane", (group := previews.get("group")) and job_lane_link(name, "lanes", group, payload or b"")),
         ("Enqueued", ago(parse(id).unix_ms)),
         ("Claims", previews.get("attempts", "0")),
         ("Deduplication key", previews.get("dedup")),

@@ -5,17 +5,20 @@ from __future__ import annotations
 from collections.abc import Sequence
 from urllib.parse import urlencode
 
+from ...ids import is_valid
 from ...monitoring.display import (
     describe_lane,
     format_count,
     format_run,
     format_timestamp,
-    split_call,
+    lane_name,
     task_label,
     text,
 )
 from ...monitoring.journal import Run
 from ...monitoring.work_names import work_name
+from ...queue.calls import split_call
+from ...queue.lane_names import read_name
 from ...queue.search import Selection
 from ...queue.views import DeadLetter, Failure, JobRow, LaneRow
 from ..markup import (
@@ -32,6 +35,14 @@ JOBS_PER_PAGE = 25
 """The number of jobs per page."""
 
 PREVIEW_CHARS, DETAIL_CHARS = 300, 20_000
+
+_LANE_PAGES = {
+    "lanes": "Settings",
+    "pending": "Waiting",
+    "active": "Active",
+    "scheduled": "Scheduled",
+    "dead": "Dead letters",
+}
 
 
 def job_link(queue: str, id: str, label: str = "") -> Html:
@@ -87,7 +98,10 @@ def last_run(queue: str, run: Run | None) -> Html:
 
 def list_url(queue: str, state: str, selection: Selection | None, **cursor: str) -> str:
     """Return the address of a list of jobs."""
-    query = {"task": selection.task, "error": selection.kind, **cursor} if selection else cursor
+    query = cursor
+    if selection:
+        lane = selection.lane and lane_name(selection.lane)
+        query = {"task": selection.task, "error": selection.kind, "lane": lane, **cursor}
     return (
         f"/queue/{queue}/{state}?{urlencode({name: value for name, value in query.items() if value})}".rstrip(
             "?"
@@ -110,9 +124,29 @@ def filter_note(queue: str, state: str, selection: Selection | None) -> Html | N
     if selection is None:
         return None
     error = [" with the error ", tag("b", text(selection.kind))] if selection.kind else None
-    task = tag("b", text(work_name(queue, selection.task)))
+    task = [" of ", tag("b", text(work_name(queue, selection.task)))] if selection.task else None
+    lane = [" in lane ", tag("b", lane_name(selection.lane))] if selection.lane else None
     show_all = tag("a", "Show all", href=list_url(queue, state, None))
-    return tag("p", "Only the jobs of ", task, error, ". ", show_all)
+    return join(
+        tag("p", "Only the jobs", task, lane, error, ". ", show_all),
+        lane_pages(queue, state, selection.lane) if selection.lane else None,
+    )
+
+
+def lane_pages(queue: str, current: str, lane: str) -> Html:
+    """Link to the other pages about one lane."""
+    links = [
+        tag("a", label, href=list_url(queue, tab, Selection(lane=lane)), class_="button")
+        for tab, label in _LANE_PAGES.items()
+        if tab != current
+    ]
+    return tag("nav", tag("span", "This lane:"), links, class_="pager", aria_label="Pages of this lane")
+
+
+def lane_search(queue: str, tab: str) -> Html:
+    """Render the box that restricts a page to one lane."""
+    field = tag("input", name="lane", placeholder="Lane", aria_label="Name of a lane", required=True, size=16)
+    return tag("form", field, tag("button", "Show lane"), action=f"/queue/{queue}/{tab}", class_="pager")
 
 
 def preview(payload: bytes, url: str = "") -> Html:
@@ -133,10 +167,21 @@ def failures(attempts: Sequence[Failure], traceback: str) -> Html:
     )
 
 
-def lane_label(lane: LaneRow, task: str | None) -> Html:
-    """Render a lane with its task or priority, and whether it is paused."""
-    name = describe_lane(lane.group, task)
-    return tag("span", name, tag("em", "paused") if lane.paused else None, title=lane.group)
+def lane_link(queue: str, tab: str, group: str, name: str | None, task: str | None = None) -> Html:
+    """Render a lane with its name, task or priority, as a link to its part of a tab."""
+    url = list_url(queue, tab, Selection(lane=name or group)) if is_valid(group) else None
+    return tag("a", describe_lane(group, task, name), href=url, title=group, class_="lane")
+
+
+def job_lane_link(queue: str, tab: str, group: str, payload: bytes, task: str | None = None) -> Html:
+    """Like `lane_link`, with the name in a job's payload."""
+    return lane_link(queue, tab, group, read_name(group, payload), task)
+
+
+def lane_label(queue: str, lane: LaneRow, task: str | None) -> Html:
+    """Render a lane as a link to its waiting jobs, and whether it is paused."""
+    link = lane_link(queue, "pending", lane.group, lane.name, task)
+    return tag("span", link, tag("em", "paused") if lane.paused else None)
 
 
 def pause_button(is_paused: bool) -> Html:

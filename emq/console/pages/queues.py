@@ -155,7 +155,7 @@ def head(name: str, tab: str, sample: Snapshot) -> Html:
 
 
 def overview(
-    samples: Sequence[Snapshot], status: Status, lanes: Sequence[LaneRow], tasks: Mapping[str, str]
+    name: str, samples: Sequence[Snapshot], status: Status, lanes: Sequence[LaneRow], tasks: Mapping[str, str]
 ) -> Html:
     """Render a queue's problems, charts and job counts."""
     sample = samples[-1]
@@ -188,7 +188,9 @@ def overview(
         ("Total completed", counts.completed, None),
         ("Total failed", counts.failed, None),
     ]
-    lane_rows = [(lane_label(lane, tasks.get(lane.group)), lane.depth, lane.in_flight) for lane in lanes]
+    lane_rows = [
+        (lane_label(name, lane, tasks.get(lane.group)), lane.depth, lane.in_flight) for lane in lanes
+    ]
     return join(
         _notices(status.notices),
         tag("p", f"Rate limit: {format_rate(sample.rate)}.", class_="note calm") if sample.rate else None,

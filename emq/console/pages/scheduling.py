@@ -7,12 +7,14 @@ from urllib.parse import quote
 
 from ...limits import REPEAT_CHARS
 from ...monitoring.display import (
-    describe_lane,
+    UNUSED_LANE_NOTE,
     format_due,
     format_rate,
     format_schedule,
     format_timestamp,
     is_overdue,
+    lane_name,
+    lane_of_job,
     text,
 )
 from ...monitoring.journal import Run
@@ -23,6 +25,7 @@ from ..markup import (
     Html,
     button,
     collapsed,
+    join,
     row_form,
     table,
     tag,
@@ -30,28 +33,46 @@ from ..markup import (
 from .parts import (
     PREVIEW_CHARS,
     lane_label,
+    lane_pages,
     last_run,
     pause_button,
     preview,
 )
 
 
-def lanes(lane_rows: Sequence[LaneRow], tasks: Mapping[str, str]) -> Html:
+def lanes(queue: str, lane_rows: Sequence[LaneRow], tasks: Mapping[str, str]) -> Html:
     """Render the lanes that have jobs or restrictions, with pause and resume buttons."""
     rows = [
         (
-            lane_label(lane, tasks.get(lane.group)),
+            lane_label(queue, lane, tasks.get(lane.group)),
             lane.depth,
             lane.in_flight,
             lane.limit,
             format_rate(lane.rate) if lane.rate else None,
             lane.weight if lane.weight > 1 else None,
-            row_form(pause_button(lane.paused), group=lane.group),
+            row_form(pause_button(lane.paused), group=lane.name or lane.group),
         )
         for lane in lane_rows
     ]
     columns = ("Lane", "Waiting", "Active", "Limit", "Rate", "Weight", "")
     return table(columns, rows, "No lane has jobs, a limit or a pause.")
+
+
+def lane(queue: str, chosen: str, row: LaneRow, tasks: Mapping[str, str], is_in_use: bool) -> Html:
+    """Render the counts and settings of one lane."""
+    note = f"Lane {lane_name(chosen)} {UNUSED_LANE_NOTE}."
+    return join(
+        tag(
+            "p",
+            "Only lane ",
+            tag("b", lane_name(chosen)),
+            ". ",
+            tag("a", "Show all", href=f"/queue/{queue}/lanes"),
+        ),
+        lane_pages(queue, "lanes", chosen),
+        None if is_in_use else tag("p", note, class_="note"),
+        lanes(queue, [row], tasks),
+    )
 
 
 def repeats(queue: str, repeat_rows: Sequence[Repeat], runs: Mapping[str, Run]) -> Html:
@@ -64,7 +85,10 @@ def repeats(queue: str, repeat_rows: Sequence[Repeat], runs: Mapping[str, Run]) 
         (
             text(repeat.name, PREVIEW_CHARS),
             *_times(queue, repeat, runs.get(repeat.name)),
-            [preview(repeat.payload), repeat.group and tag("small", f"lane {describe_lane(repeat.group)}")],
+            [
+                preview(repeat.payload),
+                repeat.group and tag("small", f"lane {lane_of_job(repeat.group, repeat.payload)}"),
+            ],
             # Percent-encode the name, so that control characters survive the round trip through the form.
             row_form(buttons, quoted_name=quote(repeat.name)) if len(repeat.name) <= REPEAT_CHARS else None,
         )

@@ -78,7 +78,7 @@ async def test_flows_enqueue_many_returns_a_verdict_per_flow(here: emq.Queue) ->
         emq.Flow(job(), [("nonsense", "")]),
         emq.Flow(job(), [job("\ud83d")]),
         emq.Flow(job(), [emq.Flow(job(), [])]),
-        emq.Flow(job(), [job()], group="anna"),
+        emq.Flow(job(), [job()], group="anna\n"),
     ]
 
     verdicts = await here.flows.enqueue_many(flows)

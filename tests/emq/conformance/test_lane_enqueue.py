@@ -31,7 +31,7 @@ async def test_burst_across_lanes_returns_a_verdict_per_item(lanes: emq.Lanes, m
     one, two, three = ids(3)
 
     burst = [
-        (A, one, "1"), (B, two, "2"), (A, known, "3"), ("nobody", three, "4"), (A, "JOB0KHTOWnGLu-", "5"),
+        (A, one, "1"), (B, two, "2"), (A, known, "3"), ("", three, "4"), (A, "JOB0KHTOWnGLu-", "5"),
         (A, three, "6"),
     ]  # fmt: skip
     verdicts = await lanes.enqueue_many(burst)
@@ -66,9 +66,7 @@ async def test_id_repeated_within_a_burst_is_enqueued_once_in_its_first_lane(lan
 
 
 @sends_nothing
-@pytest.mark.parametrize(
-    "group", ["", "PLR", "plr0KHTOWnGLuA", "PLRAzL8n0Y58m8", "PLR0KHTOWnGLuA\n", None, 7]
-)
+@pytest.mark.parametrize("group", ["", " acme", "PLR0KHTOWnGLuA\n", None, 7.0])
 async def test_invalid_group_refuses_only_its_item(
     lanes: emq.Lanes, conn: emq.Connector, make: Maker, group: str
 ) -> None:

@@ -67,7 +67,7 @@ async def test_enqueue_many_accepts_a_natural_key_per_job_also_in_lanes(jobs: em
         [(one, "1"), (two, "2"), ("JOB-what", "3")], keys=[KEY, KEY, "invoice:43"]
     )
     in_lanes = await jobs.lanes.enqueue_many(
-        [(A, two, "2"), (B, three, "3"), ("b", two, "")], keys=[KEY, "x", "y"]
+        [(A, two, "2"), (B, three, "3"), ("", two, "")], keys=[KEY, "x", "y"]
     )
 
     # Each result names the key's holder. Keys are shared across lanes.

@@ -110,7 +110,7 @@ async def test_counting_keeps_a_bounded_number_of_groups(jobs, monkeypatch):
     for task, error in ("aw", "ax", "ay", "bz", "cz", "ax"):
         await fail(jobs, call(task), error=error)
 
-    groups = await Search(jobs).dead_groups()
+    groups = (await Search(jobs).dead_summary()).tasks
 
     assert [(group.task, group.count) for group in groups] == [("a", 4), ("b", 1)]
     assert [(error.reason, error.count) for error in groups[0].errors] == [("x", 2), ("w", 1)]

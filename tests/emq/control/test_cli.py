@@ -9,6 +9,7 @@ import re
 import subprocess
 import sys
 from datetime import UTC, datetime
+from pathlib import Path
 from typing import Any
 from unittest.mock import Mock
 
@@ -505,16 +506,20 @@ async def test_runtime_error_is_one_line_without_a_traceback(
         (("limit", "q", "CUS:7", "2", "--ordered"), "--ordered requires a limit of 1"),
         (("nope",), "No such command 'nope'; see emq --help"),
         (
-            ("pause", "q", "--lane", "nobody"),
-            "(like CUS:7) or a group ID, not 'nobody'",
+            ("pause", "q", "--lane", "acme "),
+            "no spaces at its ends, not 'acme '",
         ),
-        (("limit", "q", "nobody", "1"), "not 'nobody'"),
+        (("limit", "q", "CUS:", "1"), "must have a key after CUS:"),
         (("peek", "q", "-n", "0"), "'--number' / '-n'"),
         (("requeue", "q"), "or --all; see emq requeue --help"),
         (("native", "nope"), "No such command 'nope'; see emq native --help"),
     ],
 )
-def test_usage_error_is_printed_on_one_line(arguments: tuple[str, ...], words: str) -> None:
+def test_usage_error_is_printed_on_one_line(
+    arguments: tuple[str, ...], words: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # A command that wrongly accepts its arguments must not reach the default server.
+    monkeypatch.setenv("REDIS_URL", f"unix://{tmp_path}/absent")
     done = run_here(arguments, "", 2)
 
     assert done.stdout == ""

@@ -180,7 +180,7 @@ async def exercise_admin_methods(url: str, queue: str) -> None:
         one, two, three, four, later = ids(5)
         ready = asyncio.Event()
         first_event = asyncio.create_task(_first_event(conn, queue, ready))
-        burst = [(a, one, b""), (a, two, b""), (b, three, b""), ("nobody", four, b"")]
+        burst = [(a, one, b""), (a, two, b""), (b, three, b""), ("", four, b"")]
         assert as_strings(await lanes.enqueue_many(burst)) == ["enqueued"] * 3 + ["refused:kind"]
         assert await emq.Queue(conn, queue).enqueue(four, b"") is emq.ENQUEUED
         assert await lanes.enqueue_in(b, later, b"", 0) is emq.ENQUEUED

@@ -252,7 +252,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
         [[], []],
         lambda jobs, _: Previews(jobs).values(Keyspace("cm").job(ID), "hash", ["payload", "group"]),
     ),
-    ("labels", "Search.labels", [[b""] * 4] * 2, lambda jobs, _: Search(jobs).labels([ID] * 2)),
+    ("labels", "Search.labels", [[b""] * 5] * 2, lambda jobs, _: Search(jobs).labels([ID] * 2)),
     ("remove_waiting", "task_jobs.remove", [1, 0], lambda jobs, _: task_jobs.remove(jobs, [ID] * 2)),
     ("retry_now", "task_jobs.retry_now", [1, 0], lambda jobs, _: task_jobs.retry_now(jobs, [ID] * 2)),
     ("update_data", "Admin.update_data", 1, lambda _, admin: admin.update_data(ID, b"")),

@@ -113,7 +113,7 @@ async def test_a_duplicate_returns_the_handle_of_the_existing_job(
         ({"at": datetime(2100, 1, 1)}, "time zone"),
         ({"delay": 1, "at": datetime.now(UTC)}, "together"),
         ({"id": "invoice:42"}, "use key"),
-        ({"lane": "ada"}, r"emq\.group"),
+        ({"lane": ""}, "a lane must be a name"),
         ({"debounce": 1}, "need a key"),
         ({"key": "k", "delay": 1}, "use debounce"),
     ],
