@@ -12,6 +12,7 @@ from codemojex.local.telegram import Person
 from codemojex.play.outbox.buttons import USED_STYLE
 from codemojex.swarm.crowd import GameKind
 from codemojex.swarm.options import SwarmOptions
+from codemojex.swarm.players import ChatPlayer
 from codemojex.swarm.system import System
 from codemojex.texts.steps import PLAY_AND_JOIN_COMMAND, PLAY_COMMAND
 
@@ -40,12 +41,11 @@ class ChatVisitors(Visitors):
             return
         person, chat = await self._enter(way)
         *misses, code = await self._open(visit, chat)
-        kind = GameKind.PRIVATE if way == GREETING else GameKind.DAILY
         for symbols in misses:
-            await self._guess(person, chat, symbols, kind)
+            await self._guess(person, chat, symbols)
         hinted = await self._take_hint(person, chat) if visit.takes_hint else ""
-        await self._guess(person, chat, code, kind, hinted)
-        if visit.sets_reminder and kind is GameKind.DAILY:
+        await self._guess(person, chat, code, hinted)
+        if visit.sets_reminder and chat.kind is GameKind.DAILY:
             await self._press(person, chat, "/daily remind usual")
         await self._share(person, chat)
         visit.finished = True
@@ -60,6 +60,7 @@ class ChatVisitors(Visitors):
             chat = self._watch((person := self._new_person()).id)
         await person.start("" if way == GREETING else "daily")
         if way == GREETING:
+            chat.kind = GameKind.PRIVATE
             await self._press(person, chat, PLAY_COMMAND)
         return person, chat
 
@@ -71,45 +72,44 @@ class ChatVisitors(Visitors):
         try:
             *misses, code = await self._open(visit, chat, GUESSES + 1)
             for symbols in misses:
-                await self._guess(person, chat, symbols, GameKind.GROUP)
+                await self._guess(person, chat, symbols)
         finally:
             party.guessing.remove(person.id)
         # An earlier win would end the game while others tap, and their guesses would be refused.
         if not party.guessing:
             party.absent.clear()
-            await self._guess(person, chat, code, GameKind.GROUP)
+            await self._guess(person, chat, code)
             await self._share(person, self._watch(person.id), chat)
         visit.finished = True
 
     async def _open(self, visit: Visit, chat: Chat, count: int = GUESSES) -> list[tuple[str, ...]]:
         """Wait for the board, and return the guesses to make on it."""
         async with self._patience():
-            _, buttons = await chat.until(lambda: chat.board)
+            buttons = await chat.until(lambda: chat.buttons)
         self._got_board(visit)
         return await self._plan(buttons.game_id, buttons.symbols, count)
 
-    async def _guess(
-        self, person: Person, chat: Chat, symbols: Sequence[str], kind: GameKind, hinted: str = ""
-    ) -> None:
+    async def _guess(self, person: Person, chat: Chat, symbols: Sequence[str], hinted: str = "") -> None:
         await self._thinking()
-        for symbol in symbols:
-            if symbol != hinted:
-                message, buttons = await chat.until(lambda: chat.board)
-                await person.press(message, buttons.data(buttons.symbols.index(symbol)))
-                await asyncio.sleep(_TAP_INTERVAL_S)
-        message, buttons = await chat.until(lambda: chat.board)
-        await person.press(message, buttons.data("submit"))
-        guess = self._record_guess(person.id, buttons.game_id, symbols, kind)
-        guess.draft = None if kind is GameKind.GROUP else buttons
+        chat.players.append(player := ChatPlayer(person.id, chat))
+        player.compose(symbols, hinted)
+        while True:
+            async with self._patience():
+                buttons = await chat.until(lambda: chat.buttons)
+            await person.press(chat.card, player.next_tap(buttons, self.guesses))
+            if guess := player.pending_guess:
+                break
+            await asyncio.sleep(_TAP_INTERVAL_S)
         async with self._patience():
-            await chat.until(lambda: any(map(guess.is_shown_by, chat.latest.values())))
+            await chat.until(lambda: guess.answered_at)
+        chat.players.remove(player)
         self._record_result(guess)
 
     async def _take_hint(self, person: Person, chat: Chat) -> str:
         """Return the emoji that a hint has put into the draft, which its key shows."""
 
         def used_key() -> str | None:
-            keys = (key for row in chat.board[0].keyboard for key in row) if chat.board else ()
+            keys = (key for row in chat.card.keyboard for key in row)
             return next((key["text"] for key in keys if key.get("style") == USED_STYLE), None)
 
         await self._press(person, chat, ":hint:")

@@ -3,26 +3,28 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TypeVar
 
 from codemojex.local.telegram import Event, EventKind, Group, Message, Person
-from codemojex.swarm.setup import BotMessage, GameButtons, read_bot_message
+from codemojex.swarm.crowd import GameKind
+from codemojex.swarm.players import GameChat
+from codemojex.swarm.setup import BotMessage, read_bot_message
 
 T = TypeVar("T")
 
 
-class Chat:
-    """What the bot has shown in one chat.
+class Chat(GameChat):
+    """A swarm's chat that also keeps the bot's other messages, and lets a person wait for one.
 
     Attributes:
-        board: the latest message with a game's buttons, and those buttons.
         latest: the current version of each message, by id.
     """
 
-    def __init__(self) -> None:
-        self.board: tuple[Message, GameButtons] | None = None
+    def __init__(self, chat_id: int) -> None:
+        super().__init__(GameKind.GROUP if chat_id < 0 else GameKind.DAILY, chat_id, owner_id=0)
         self.latest: dict[int, BotMessage] = {}
         self._changed = asyncio.Event()
 
@@ -30,8 +32,7 @@ class Chat:
         """Record what the bot has sent or edited, and wake the people who wait for it or for an answer to a press."""
         if event.by is None and event.message and event.kind in (EventKind.MESSAGE, EventKind.EDITED):
             shown = self.latest[event.message.message_id] = read_bot_message(event.chat_id, event.message.raw)
-            if shown.buttons is not None:
-                self.board = shown.message, shown.buttons
+            self.receive(shown, time.time())
         self._changed.set()
 
     def find_button(self, data: str) -> tuple[Message, str] | None:

@@ -112,7 +112,7 @@ class Visitors(Crowd):
         return self._system.telegram.person("Player", language_code="en")
 
     def _watch(self, chat_id: int) -> Chat:
-        chat = Chat()
+        chat = Chat(chat_id)
         self._system.telegram.world.listen(chat_id, chat.on_event)
         return chat
 

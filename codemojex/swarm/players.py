@@ -13,7 +13,7 @@ from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level
 from codemojex.local.telegram import Message
 from codemojex.play.daily.daily import level_of
-from codemojex.swarm.crowd import Crowd, GameKind, Guess
+from codemojex.swarm.crowd import Crowd, GameKind, Guess, GuessKey
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.setup import BotMessage, GameButtons, Setup
 
@@ -40,7 +40,7 @@ class ChatPlayer:
     Attributes:
         sent_guesses: the guesses that the player has sent in the current game.
         free_index: the index in the list of free players, or -1.
-        draft_symbols, tapped_count: the guess being entered with buttons, and how many of its symbols were tapped.
+        draft, untapped: the guess being entered with buttons, and those of its symbols that are still to be tapped.
     """
 
     player_id: int
@@ -49,8 +49,8 @@ class ChatPlayer:
     sent_guesses: set[str] = field(default_factory=set)
     pending_guess: Guess | None = None
     free_index: int = -1
-    draft_symbols: Sequence[str] = ()
-    tapped_count: int = 0
+    draft: str = ""
+    untapped: list[str] = field(default_factory=list)
 
     @property
     def is_free(self) -> bool:
@@ -61,6 +61,19 @@ class ChatPlayer:
             and self.pending_guess is None
             and self.guesses_used < GUESS_LIMIT_BY_KIND[chat.kind]
         )
+
+    def compose(self, symbols: Sequence[str], hinted: str = "") -> None:
+        """Start to enter a guess with buttons. A ``hinted`` symbol is in the draft already."""
+        self.draft, self.untapped = "".join(symbols), [symbol for symbol in symbols if symbol != hinted]
+
+    def next_tap(self, buttons: GameButtons, guesses: dict[GuessKey, Guess]) -> str:
+        """Return the callback data of the next tap. The last one submits the draft, and adds it to ``guesses``."""
+        if self.untapped:
+            return buttons.data(buttons.symbols.index(self.untapped.pop(0)))
+        kind, symbols, self.draft = self.chat.kind, self.draft, ""
+        self.pending_guess = Guess(symbols, kind, time.time(), None if kind is GameKind.GROUP else buttons)
+        guesses[self.player_id, buttons.game_id, symbols] = self.pending_guess
+        return buttons.data("submit")
 
 
 @dataclass(slots=True, eq=False)
@@ -120,7 +133,7 @@ class GameChat:
             self.game_id = buttons.game_id
             self.cards.clear()
             for player in self.players:
-                player.guesses_used, player.draft_symbols = 0, ()
+                player.guesses_used, player.draft = 0, ""
                 player.sent_guesses.clear()
         self.cards.append((now, card))
         if len(self.cards) > (_MAX_RECENT_CARDS if self.kind is GameKind.GROUP else 1):
@@ -191,7 +204,8 @@ class Players(Crowd):
         if player is None or player.chat.buttons is None:
             return False
         chat, symbols = player.chat, "".join(self.choose(player, player.chat.buttons))
-        guess = self._track_guess(player, Guess(symbols, chat.kind, time.time()))
+        guess = player.pending_guess = Guess(symbols, chat.kind, time.time())
+        self.submitted(player)
         text, reply_to = symbols, None
         if self._options.privacy and chat.kind is GameKind.GROUP:
             if self._rng.random() < 0.5:
@@ -211,12 +225,11 @@ class Players(Crowd):
                 player.sent_guesses.add(guess)
                 return symbols
 
-    def submitted(self, player: ChatPlayer, buttons: GameButtons) -> None:
-        """Record that a player submits the guess composed with these buttons."""
-        symbols, kind = "".join(player.draft_symbols), player.chat.kind
-        guess = Guess(symbols, kind, time.time(), None if kind is GameKind.GROUP else buttons)
-        self.guesses[player.player_id, buttons.game_id, symbols] = self._track_guess(player, guess)
-        player.draft_symbols = ()
+    def submitted(self, player: ChatPlayer) -> None:
+        """Record that a player has sent a guess, and now waits for its result."""
+        self._mark_busy(player)
+        player.guesses_used += 1
+        self.waiting += 1
 
     def all_players(self) -> list[ChatPlayer]:
         """Return all players."""
@@ -249,12 +262,6 @@ class Players(Crowd):
             self._update_free_list(chat)
             await self._restart_if_finished(chat)
         await self.open(len(self._chats))
-
-    def _track_guess(self, player: ChatPlayer, guess: Guess) -> Guess:
-        self._mark_busy(player)
-        player.guesses_used, player.pending_guess = player.guesses_used + 1, guess
-        self.waiting += 1
-        return guess
 
     async def _add_private_chat(self, kind: GameKind) -> None:
         id = await self._create_person()

@@ -39,14 +39,11 @@ class TapScheduler:
         buttons = player.chat.buttons
         if buttons is None or not player.is_free:
             return
-        if not player.draft_symbols:
-            player.draft_symbols, player.tapped_count = self._crowd.choose(player, buttons), 0
-        if player.tapped_count < len(player.draft_symbols):
-            data = buttons.data(buttons.symbols.index(player.draft_symbols[player.tapped_count]))
-            player.tapped_count += 1
-        else:
-            data = buttons.data("submit")
-            self._crowd.submitted(player, buttons)
+        if not player.draft:
+            player.compose(self._crowd.choose(player, buttons))
+        data = player.next_tap(buttons, self._crowd.guesses)
+        if player.pending_guess is not None:
+            self._crowd.submitted(player)
         self.taps += 1
         self._pending_tap_times[player.player_id].append(time.time())
         await self._setup.press(player.player_id, player.chat.card, data)
