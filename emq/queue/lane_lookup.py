@@ -40,11 +40,14 @@ async def names_of_lanes(queue: Queue, groups: Iterable[str]) -> dict[str, str]:
 async def is_in_use(queue: Queue, group: str) -> bool:
     """Return whether a lane has a setting, a waiting or active job, or a job in a sample of the other states."""
     k = Keyspace(queue.name)
-    fields = [("HEXISTS", key, group) for key in (k.gactive, k.glimit, k.grate, k.gweight)]
-    replies = await queue.conn.pipeline([("EXISTS", k.lane(group)), ("SISMEMBER", k.paused, group), *fields])
-    return any(map(checked, replies)) or any(
-        job.group == group for job in await _sample_jobs_outside_lanes(queue)
+    settings = [("HEXISTS", key, group) for key in (k.gactive, k.glimit, k.grate, k.gweight)]
+    replies = await queue.conn.pipeline(
+        [("SMISMEMBER", k.paused, group), ("EXISTS", k.lane(group)), *settings]
     )
+    (is_paused,), *others = map(checked, replies)
+    if is_paused or any(others):
+        return True
+    return any(job.group == group for job in await _sample_jobs_outside_lanes(queue))
 
 
 async def _sample_jobs_outside_lanes(queue: Queue) -> list[Label]:
