@@ -36,4 +36,4 @@ def guess_link(id: str) -> Html:
 
 def player_link(id: int) -> Content:
     """Link to a player's page. A forgotten player, whose id is negative, has none."""
-    return tag("a", f"{id}", href=f"/players?id={id}") if id > 0 else f"{id}"
+    return tag("a", f"{id}", href=f"/players?id={id}", class_="id") if id > 0 else f"{id}"

@@ -85,7 +85,7 @@ class PlayerPages:
             return Failed(f"There is no player with the ID {id_text}, so nobody was paused.")
         if not await (await self._lanes()).pause(player.id):
             return Failed(f"Player {player.id} is already paused.")
-        return f"Player {player.id} is paused. Their guesses are accepted but not scored."
+        return f"Paused player {player.id}."
 
     async def _get(self, id_text: str) -> FoundPlayer | None:
         id = parse_id(id_text)
