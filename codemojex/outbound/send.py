@@ -86,7 +86,7 @@ async def request(
         telegram.error.TelegramError: the request failed.
     """
     text = message.text if markup else to_plain_text(message.text)
-    options = _timeouts(timeout_s) | {
+    options: dict[str, Any] = _timeouts(timeout_s) | {
         "parse_mode": ParseMode.HTML if markup else None,
         # A notice stores its buttons in the Bot API's format, so the library does not need to build them.
         "api_kwargs": {"reply_markup": message.markup or None},

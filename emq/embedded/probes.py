@@ -58,7 +58,8 @@ async def _execute(url: str, command: str) -> Any:
 @contextlib.asynccontextmanager
 async def _connected(url: str) -> AsyncIterator[Any]:
     """Open one connection, which neither retries nor times out. RESP2 lets a server that is too old say so."""
-    connection = ConnectionPool.from_url(url, protocol=2, socket_timeout=None).make_connection()
+    pool: Any = ConnectionPool.from_url(url, protocol=2, socket_timeout=None)
+    connection = pool.make_connection()
     try:
         await connection.connect()
         yield connection
