@@ -9,6 +9,7 @@ ROWS = {
     "emq.queue.settling.TRACEBACK_LENGTH": "Stored traceback",
     "emq.support.escaping.RECORD_CHARS": "Message or traceback in a worker's log",
     "emq.limits.QUEUE_CHARS": "Queue name",
+    "emq.limits.LANE_CHARS": "Lane name",
     "emq.limits.KEY_CHARS": "Natural key",
     "emq.limits.REPEAT_CHARS": "Repeat name or cron expression",
     "emq.limits.FLOW_DEPTH": "Levels in a flow",

@@ -110,6 +110,13 @@ async def queue_name(case: Case) -> None:
         case.queue.conn.queue("x" * (case.limit + 1))
 
 
+@exceeds("emq.limits.LANE_CHARS")
+async def lane_name(case: Case) -> None:
+    await case.queue.lanes.enqueue("x" * case.limit, emq.mint("JOB"), "")
+    with pytest.raises(emq.MalformedId, match="a lane's name"):
+        await case.queue.lanes.pause(HUGE_TEXT)
+
+
 @exceeds("emq.limits.KEY_CHARS")
 async def natural_key(case: Case) -> None:
     await case.queue.enqueue(emq.mint("JOB"), "", key="x" * case.limit)
