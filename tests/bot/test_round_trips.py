@@ -13,6 +13,7 @@ import re
 from datetime import timedelta
 from types import SimpleNamespace
 from typing import NamedTuple
+from unittest.mock import Mock
 
 import pytest
 from telegram import ChatMemberMember, User
@@ -26,6 +27,7 @@ from codemojex.miniapp.router import Router
 from codemojex.miniapp.routes import ROUTES
 from codemojex.miniapp.stats import MiniAppStats
 from codemojex.play.actions.touches import Touches
+from codemojex.play.aids import hints
 from codemojex.play.context import Actor
 from codemojex.play.people.players import Person
 from codemojex.play.rooms.group_links import make_token
@@ -67,7 +69,7 @@ ONE_GROUP, OWN_GROUP, COMMENTS = "one group", "own group", "comments"
 WIN = "(everyone cracks their code)"
 APP_GUESS = ("POST api/games/{game}/guesses", {"symbols": list(NEAR)})
 
-# The steps that have a batched form, and the statements that each further person may add to them.
+# The steps whose queries are merged, and the statements that each further person may add to them.
 BATCHED = [
     *((f"key {key}", 0) for key in ("0", "del", "clear", "last", "submit")),
     (MISS, 0), ("reply", 0), ((ONE_GROUP, "key 0"), 0), ((ONE_GROUP, "reply"), 0),
@@ -296,3 +298,34 @@ async def test_fifty_people_cost_no_more_round_trips_or_batched_statements_than_
         ):
             too_costly.append((step, base, cost))
     assert too_costly == []
+
+
+@pytest.mark.matrix
+async def test_a_hundred_people_ask_for_the_daily_in_few_round_trips(crowds):
+    harness = crowds[0].harness
+
+    async def count(*, in_groups):
+        harness.now += timedelta(seconds=1)
+        batch = [harness.message(id, "/daily", -id if in_groups else None) for id in range(1_000, 1_100)]
+        with round_trips(harness.store) as sizes:
+            await harness.take(*batch)
+        assert set(await harness.outcomes(batch)) == {"handled"}
+        return len(sizes)
+
+    assert await count(in_groups=True) <= 31
+    assert await count(in_groups=False) <= 13  # registering newcomers takes one more
+    assert await count(in_groups=False) <= 12
+
+
+@pytest.mark.matrix
+async def test_a_hundred_hints_wait_for_one_thread(crowds, monkeypatch):
+    crowd = Crowd(crowds[0].harness, range(1_000, 1_100), crowds[0].links)
+    await crowd.count(["/daily"], Crowd.in_chat)
+    monkeypatch.setattr(hints, "choose_position", lambda _, __, earlier_hints, *___: len(earlier_hints) + 1)
+    monkeypatch.setattr(asyncio, "to_thread", to_thread := Mock(wraps=asyncio.to_thread))
+
+    await crowd.count(["PUT api/games/{game}/hints/1"], Crowd.in_app)
+    assert to_thread.call_count == 1
+    await crowd.count(["/hint"], Crowd.in_chat)
+    assert to_thread.call_count == 2
+    assert len(await rows(crowd.harness.store, schema.hints)) == 200

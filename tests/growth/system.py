@@ -26,7 +26,6 @@ from codemojex.monitoring import monitor
 from codemojex.monitoring.queries import backlog
 from codemojex.play import actions
 from codemojex.play.actions.action import Action
-from codemojex.play.actions.crowds import CrowdAction
 from codemojex.play.people import access
 from codemojex.process.run import open_parts
 from codemojex.process.supervisor import Part, Supervisor
@@ -145,13 +144,7 @@ def _declared_actions() -> Iterator[tuple[str, Action[..., Any]]]:
 @contextlib.contextmanager
 def _recording_actions() -> Iterator[set[object]]:
     """Yield a set that collects the function of each action that is not refused."""
-    called, call, crowd_call = set(), Action.__call__, CrowdAction.__call__
-
-    def recording_crowd_call(crowd: CrowdAction, /, *args: Any) -> list[Any]:
-        results = crowd_call(crowd, *args)
-        if not all(isinstance(result, Exception) for result in results):
-            called.add(crowd.action.apply)
-        return results
+    called, call = set(), Action.__call__
 
     def recording_call(action: Action[..., Any], /, *args: Any, **kwargs: Any) -> Any:
         result = call(action, *args, **kwargs)
@@ -160,7 +153,6 @@ def _recording_actions() -> Iterator[set[object]]:
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(Action, "__call__", recording_call)
-        patch.setattr(CrowdAction, "__call__", recording_crowd_call)
         yield called
 
 

@@ -20,7 +20,7 @@ from codemojex.miniapp.serializers import Json
 from codemojex.play.actions import contests
 from codemojex.play.actions.miniapp import games, groups, guesses, views
 from codemojex.play.actions.miniapp.types import Entered, GameSnapshot, Notes
-from codemojex.play.actions.types import RequestedOptions
+from codemojex.play.actions.types import RateLimitKind, RequestedOptions
 from codemojex.texts.deep_links import parse_post_link
 from codemojex.texts.markup import to_plain_text
 
@@ -120,8 +120,15 @@ async def submit_guess(call: Call) -> web.Response:
 
 
 async def take_hint(call: Call) -> web.Response:
-    """Take the hint with a given number, unless the player already has it."""
-    return game_response(call, await call.run(games.hint, call.number("id"), call.number("number")))
+    """Take the hint with a given number, unless the player already has it.
+
+    The search for its position runs between two transactions, so that no row is locked meanwhile.
+    """
+    runner, game_id, number, position = call.services.runner, call.number("id"), call.number("number"), None
+    if (search := await call.run(games.hint_search, game_id, number)) is not None:
+        runner.charge(call.actor, [RateLimitKind.HINT])
+        position = await runner.compute(search.run)
+    return game_response(call, await call.run(games.hint, game_id, number, position))
 
 
 async def save_notes(call: Call) -> web.Response:

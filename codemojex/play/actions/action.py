@@ -27,6 +27,7 @@ class Action(Generic[P, R]):
     keeps_cache: bool
     read_only: bool
     touches: Touches
+    crowded: bool
 
     def __post_init__(self) -> None:
         update_wrapper(self, self.apply)
@@ -60,6 +61,7 @@ def action(
     keeps_cache: bool = False,
     read_only: bool = False,
     touches: Touches = Touches.OTHERS,
+    crowded: bool = False,
 ) -> _Decorator:
     """Return a decorator that wraps a function in an `Action`, so that `Runner.run` can run it.
 
@@ -71,9 +73,11 @@ def action(
             afterwards.
         read_only: the action writes nothing for an actor in the Mini App, so it needs no write transaction.
         touches: whose rows the action writes, if the Mini App runs it. In chat, the `command` declares that.
+        crowded: a crowd in the Mini App calls the action all at once. Its calls then get batches of their own, so they
+            stay in step and hold up no other action. It must be ``read_only``, or touch only its player or chat.
     """
 
     def decorate(apply: Callable[Concatenate[Context, P], R], /) -> Action[P, R]:
-        return Action(apply, cost, private_only, open_to_banned, keeps_cache, read_only, touches)
+        return Action(apply, cost, private_only, open_to_banned, keeps_cache, read_only, touches, crowded)
 
     return decorate

@@ -16,10 +16,6 @@ MAX_WAITING_REQUESTS = 2_000
 """The maximum backlog. Further requests are refused immediately, because their clients would time out waiting."""
 
 
-class NotBatched:
-    """The outcome of a request that a batch has left untouched, because it needs statements of its own."""
-
-
 class SharedTransactions(Generic[T, R]):
     """Commits requests in batches. A request that fails, or that needs a locked row, does not hold up the others.
 

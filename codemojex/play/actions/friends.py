@@ -8,10 +8,9 @@ from dataclasses import dataclass
 
 from codemojex.game.calendar import day_in_play
 from codemojex.play.actions.action import action
-from codemojex.play.actions.batching import NotBatched
 from codemojex.play.actions.miniapp.access import require_seat
 from codemojex.play.actions.touches import Touches
-from codemojex.play.context import Context, Session
+from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
 from codemojex.play.friends import comparison, friendships, links, rivalries
@@ -21,7 +20,6 @@ from codemojex.play.outbox import reports
 from codemojex.play.rooms import members
 from codemojex.play.views import boards
 from codemojex.play.views.miniapp import profiles
-from codemojex.play.views.miniapp.profiles import Profile
 from codemojex.play.views.miniapp.snapshots import GameKind
 
 _MAX_SUGGESTIONS = 5
@@ -74,14 +72,21 @@ class Addition:
     outcome: AddOutcome
 
 
-@action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
+@action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True, crowded=True)
 def overview(ctx: Context, day: str | None = None) -> FriendsView:
     """Return the player's friends, requests and suggestions. Does not register the player.
 
     Args:
         day: the daily to compare; by default `Context.current_day`.
     """
-    tx, player_id, day = ctx.tx, ctx.actor.id, day or ctx.current_day()
+    tx, player_id = ctx.tx, ctx.actor.id
+    profile = profiles.read(tx, [player_id])[player_id]
+    day = day or day_in_play(profile.sender.daily, ctx.at, ctx.rules.tz)
+    distribution = comparison.distribution(tx, day) if daily.has_finished(tx, player_id, day) else None
+    if not (profile.has_contacts or profile.has_rivals or profile.sender.is_in_room):
+        return FriendsView(
+            day, [], distribution, [], [], [], {}
+        )  # most people in a crowd have nobody to list
     results = comparison.compare(tx, player_id, day)
     received = friendships.received_requests(tx, player_id)
     sent = friendships.sent_requests(tx, player_id)
@@ -89,11 +94,10 @@ def overview(ctx: Context, day: str | None = None) -> FriendsView:
     listed_ids = [row.player_id for row in results] + [
         each.player_id for each in (*received, *sent, *suggestions)
     ]
-    has_finished = daily.has_finished(tx, player_id, day)
     return FriendsView(
         day=day,
         results=results,
-        distribution=comparison.distribution(tx, day) if has_finished else None,
+        distribution=distribution,
         received=received,
         sent=sent,
         suggestions=suggestions,
@@ -101,31 +105,10 @@ def overview(ctx: Context, day: str | None = None) -> FriendsView:
     )
 
 
-def overview_many(session: Session, contexts: Sequence[Context]) -> list[FriendsView | NotBatched]:
-    """Return the `overview` of each actor who has nobody to list, as most people in a crowd do.
-
-    This runs a constant number of statements. The caller checks the actors' access.
-    """
-    profile_by_id = profiles.read(session.tx, {ctx.actor.id for ctx in contexts})
-    keys = [
-        (ctx.actor.id, day_in_play(profile_by_id[ctx.actor.id].sender.daily, ctx.at, ctx.rules.tz))
-        for ctx in contexts
-    ]
-    attempts = profiles.daily_attempts(session.tx, {key for key in keys if _is_alone(profile_by_id[key[0]])})
-    finished_days = {day for (_, day), attempt in attempts.items() if attempt.has_finished}
-    distributions = {day: comparison.distribution(session.tx, day) for day in finished_days}
-    return [
-        FriendsView(day, [], distributions[day] if attempts[id, day].has_finished else None, [], [], [], {})
-        if _is_alone(profile_by_id[id])
-        else NotBatched()
-        for id, day in keys
-    ]
-
-
 @action()
 def review(ctx: Context) -> FriendsView:
     """Return the `overview` because the player asked for it, which counts as an answer to their reports."""
-    reports.record_interest(ctx.tx, ctx.actor.id)
+    reports.record_interest(ctx.tx, [ctx.actor.id])
     return overview(ctx)
 
 
@@ -212,7 +195,7 @@ def link_token(ctx: Context, *, replace: bool = False) -> str:
     player = ctx.player()
     if replace:
         links.revoke_tokens(ctx.tx, player.id)
-    reports.record_interest(ctx.tx, player.id)
+    reports.record_interest(ctx.tx, [player.id])
     return links.get_or_create_token(ctx.tx, player.id, ctx.now, ctx.rules.rng)
 
 
@@ -226,10 +209,6 @@ def _add(ctx: Context, contact: Contact | None, *, invited: bool = False) -> Add
 def _other_sender(ctx: Context, token: str) -> Contact | None:
     sender = links.find_sender(ctx.tx, token, ctx.now)
     return None if sender is None or sender.player_id == ctx.actor.id else sender
-
-
-def _is_alone(profile: Profile) -> bool:
-    return not (profile.has_contacts or profile.has_rivals or profile.sender.is_in_room)
 
 
 def _acquaintances(ctx: Context) -> list[Contact]:

@@ -13,11 +13,12 @@ from codemojex.play.rooms import rooms
 
 
 @action()
-def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
+def ask(ctx: Context, game_id: int | None = None, position: int | None = None) -> Hint | None:
     """Reveal a symbol and its position in the player's private chat. See `hints.ask` for refusals.
 
     Args:
         game_id: the game; by default the one that the player's guesses go to.
+        position: the result of the hint's search, if the caller has already run it and charged `RateLimitKind.HINT`.
 
     Returns:
         None, without spending a hint, if the player asks in a group and has no private chat with the bot.
@@ -28,10 +29,10 @@ def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
         return None
     player = ctx.player_in(game)
     earlier_hints = hints.revealed_symbols(ctx.tx, game.id, player.id)
-    if len(earlier_hints) < hints.MAX_HINTS:
+    if position is None and len(earlier_hints) < hints.MAX_HINTS:
         ctx.session.rates.charge(player.id, [RateLimitKind.HINT], ctx.at)
     earlier_slots = with_hints(drafts.load_pins(ctx.tx, game, player.id), earlier_hints)
-    hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.today)
+    hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.today, position)
     drafts.place_hint(ctx.tx, game, player.id, hint, earlier_slots)
     data = payloads.Hint(
         symbol=hint.symbol,

@@ -69,7 +69,7 @@ def change(ctx: Context, name: str, value: str) -> ChangedSettings:
     if setting.name == "daily":
         _plan_daily_post(ctx, read_clock(word))
     elif setting.name == reports.SETTING:
-        reports.record_interest(ctx.tx, chat_id)
+        reports.record_interest(ctx.tx, [chat_id])
     return ChangedSettings(
         _current_settings(ctx, chat_id), addressees.languages_by_chat(ctx.tx, [chat_id])[chat_id]
     )

@@ -88,7 +88,7 @@ def _share_daily(ctx: Context, day: str) -> SharedResult | None:
     puzzle = daily.shareable_result(ctx.tx, ctx.actor.id, day)
     if puzzle is None:
         return None
-    reports.record_interest(ctx.tx, ctx.actor.id)
+    reports.record_interest(ctx.tx, [ctx.actor.id])
     token = links.get_or_create_token(ctx.tx, ctx.actor.id, ctx.now, ctx.rules.rng)
     return SharedResult(scorecards.daily_scorecard(puzzle, is_past=day < ctx.today), friend_token=token)
 

@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 from codemojex.play.context import Actor, Session
 from codemojex.play.rooms import members
 from codemojex.store.locks import lock_players_and_groups
-from codemojex.store.pipelining import run_both, run_pipelined
+from codemojex.store.pipelining import run_both, run_together
 
 
 class Touches(Enum):
@@ -37,8 +37,8 @@ class Call(NamedTuple):
     work: Callable[[Session], Any]
 
 
-def run_together(session: Session, calls: Sequence[Call]) -> list[Any]:
-    """Return the result of each call. Calls share their round trips, unless one must follow an earlier one."""
+def run_in_rounds(session: Session, calls: Sequence[Call]) -> list[Any]:
+    """Return the result of each call. Calls run together, unless one must follow an earlier one."""
     tx = session.tx
     actor_and_chat_ids = {id for call in calls for id in (call.actor.id, call.actor.chat.id)}
     _, room_ids = run_both(
@@ -60,5 +60,5 @@ def run_together(session: Session, calls: Sequence[Call]) -> list[Any]:
     results: dict[int, Any] = {}
     for indexes in rounds.values():
         work = [partial(calls[index].work, session) for index in indexes]
-        results.update(zip(indexes, run_pipelined(tx, work), strict=True))
+        results.update(zip(indexes, run_together(tx, work), strict=True))
     return [results[index] for index in range(len(calls))]

@@ -27,6 +27,7 @@ from codemojex.play.results.periods import GROUP_ROOM_KINDS
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameState, GameView
 from codemojex.store.locks import lock_game, lock_player
+from codemojex.store.merging import merged
 from codemojex.store.schema import AnyRow, coachings, finishes, games, guesses, hints, rooms
 from codemojex.store.statements import rows_from_json, upsert
 
@@ -115,6 +116,7 @@ def ask(tx: Connection, question: Question, mint: Mint, now: datetime) -> None:
     ask_all(tx, [question], mint, now)
 
 
+@merged
 def ask_all(tx: Connection, questions: Collection[Question], mint: Mint, now: datetime) -> None:
     """Store questions as `ask` does, in one round trip. They are written in a fixed order, to avoid deadlocks."""
     rows = [
@@ -187,6 +189,7 @@ def _helps(tx: Connection, draft: NewNotice, now: datetime) -> bool:
     return lock_game(tx, draft.game_id, now).open
 
 
+@merged
 def review_states(tx: Connection, keys: Collection[tuple[int, int]]) -> dict[tuple[int, int], ReviewState]:
     """Return the states of reviews by (game id, player id), in at most one statement."""
     seats = [{"game_id": game_id, "player_id": player_id} for game_id, player_id in keys]

@@ -15,6 +15,7 @@ from sqlalchemy import ColumnElement, Connection, Label, bindparam, exists, func
 from codemojex.game.candidates import Pegs, Total
 from codemojex.game.consistency import VisibleResult
 from codemojex.game.hints import MAX_CLUES, Clue, RevealedSymbol, choose_position
+from codemojex.game.keyboards import Keyboard
 from codemojex.game.modes import feedback
 from codemojex.game.refusals import AlreadySolved, GameOver, NoHintsLeft, OutOfGuesses
 from codemojex.play.people.players import Player
@@ -22,7 +23,7 @@ from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
 from codemojex.store.locks import keep_game_open
-from codemojex.store.pipelining import run_pipelined
+from codemojex.store.pipelining import run_pipelined, together
 from codemojex.store.predicates import is_published, is_seat
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, games, guesses, hints, rooms
@@ -67,13 +68,46 @@ class Hint:
     remaining_count: int
 
 
-def ask(tx: Connection, game: GameView, player: Player, now: datetime, today: str | None = None) -> Hint:
+@dataclass(frozen=True, slots=True)
+class Search:
+    """The search for the position of a player's next hint. It needs neither the database nor the secret."""
+
+    keyboard: Keyboard
+    clues: Sequence[Clue]
+    earlier_hints: Sequence[RevealedSymbol]
+    last_guess: str | None
+
+    def run(self) -> int:
+        """Return the 1-based position. This takes milliseconds of CPU time, so call it in a thread."""
+        return choose_position(self.keyboard, self.clues, self.earlier_hints, self.last_guess, Random)
+
+
+def prepare_search(tx: Connection, game: GameView, player_id: int) -> Search:
+    """Read what a player knows about a game's code. This writes and locks nothing."""
+    reads: list[Callable[[], Any]] = [
+        partial(_visible_clues, tx, game, player_id),
+        partial(revealed_symbols, tx, game.id, player_id),
+        partial(_own_guesses, tx, game.id, player_id),
+    ]
+    clues, earlier_hints, own_guesses = run_pipelined(tx, reads)
+    return Search(game.keyboard, clues, earlier_hints, own_guesses[-1].symbols if own_guesses else None)
+
+
+def ask(
+    tx: Connection,
+    game: GameView,
+    player: Player,
+    now: datetime,
+    today: str | None = None,
+    position: int | None = None,
+) -> Hint:
     """Reveal the symbol at the position that `choose_position` picks from the player's visible results.
 
     The caller must have locked the player's row.
 
     Args:
         today: the current day, whose daily takes guesses while the hint is given.
+        position: the result of this hint's `Search`. If it is None, the search runs now, while the locks are held.
 
     Raises:
         GameOver, DayOver: the game no longer takes guesses, or any further guess would be late.
@@ -88,19 +122,15 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime, today: st
         partial(revealed_symbols, tx, game.id, player.id),
         partial(_own_guesses, tx, game.id, player.id),
         partial(_is_cracked, tx, game.id, player.id if is_daily else None),
-        partial(_visible_clues, tx, game, player.id),
     ]
-    earlier_hints, own_guesses, is_cracked, clues = run_pipelined(tx, reads)
+    earlier_hints, own_guesses, is_cracked = run_pipelined(tx, reads)
     if len(earlier_hints) >= MAX_HINTS:
         raise NoHintsLeft(MAX_HINTS)
     if len(own_guesses) >= game.guess_limit:
         raise OutOfGuesses(game.guess_limit)
     if is_cracked:
         raise AlreadySolved if is_daily else GameOver
-    last_guess = own_guesses[-1].symbols if own_guesses else None
-    position = compute_in_thread(
-        lambda: choose_position(game.keyboard, clues, earlier_hints, last_guess, Random)
-    )
+    position = position or together(_run_searches, tx, prepare_search(tx, game, player.id))
     symbol = _read_symbol_at(tx, game.id, position)
     number = len(earlier_hints)
     if RevealedSymbol(symbol, None) in earlier_hints:
@@ -160,6 +190,11 @@ def hints_in_row(row: AnyRow) -> tuple[RevealedSymbol, ...]:
         for symbol_name, position_name in _COLUMN_NAMES
         if (symbol := getattr(row, symbol_name)) is not None
     )
+
+
+def _run_searches(_: Connection, searches: list[Search]) -> list[int]:
+    # One thread serves a whole batch, because each wait for a thread lasts several turns of a busy event loop.
+    return compute_in_thread(lambda: [search.run() for search in searches])
 
 
 def _own_guesses(tx: Connection, game_id: int, player_id: int) -> Sequence[AnyRow]:

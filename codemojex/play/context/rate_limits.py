@@ -32,7 +32,7 @@ class RateLimitKind(StrEnum):
     COACH = "count"
     """A question to the coach, which can take seconds of CPU time."""
     HINT = "hint"
-    """A hint, whose search holds a write transaction for up to a tenth of a second."""
+    """A hint, whose search takes up to a tenth of a second of CPU time."""
     GUESS = "guess"
     """Anything that looks like a guess. This limit only protects the database; admission has a stricter one."""
     MISTAKE = "mistake"

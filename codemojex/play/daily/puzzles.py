@@ -25,6 +25,7 @@ from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.results.result import Result
 from codemojex.play.results.standings import PlayerStanding, Standings, standings_among
 from codemojex.store.locks import lock_players_for_scoring
+from codemojex.store.merging import merged
 from codemojex.store.predicates import unindexed
 from codemojex.store.schema import AnyRow, days, games, guesses, hints, reminders, rooms, tallies
 from codemojex.store.statements import pair_in_list_by_index, rows_from_json, upsert_rows
@@ -203,6 +204,7 @@ def add_to_tallies(tx: Connection, counts: FinishCounts) -> None:
         tx.execute(_upsert_tallies(tx.dialect.name), {"tallies": rows})
 
 
+@merged
 def load_finished_dailies(
     tx: Connection, keys: Collection[tuple[int, int]]
 ) -> dict[tuple[int, int], FinishedDaily]:

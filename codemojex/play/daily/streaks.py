@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 from sqlalchemy import Connection, bindparam, func, select
 
 from codemojex.game.streaks import Run, extend_run
+from codemojex.store.merging import merged
 from codemojex.store.schema import AnyRow, days, players
 from codemojex.store.statements import in_list, rows_from_json, upsert_rows
 
@@ -107,6 +108,7 @@ def _with_streaks(finishes: Sequence[Finish]) -> list[Finish]:
     return result
 
 
+@merged
 def latest_runs(tx: Connection, player_ids: Collection[int]) -> dict[int, Run]:
     """Return each player's latest run, which may have been broken since, in at most one statement."""
     rows = tx.execute(_SELECT_LATEST_RUNS, {"players": player_ids}) if player_ids else ()
@@ -147,6 +149,7 @@ def calendar(tx: Connection, player_id: int, today: str) -> str:
     return calendars(tx, [player_id], today)[player_id]
 
 
+@merged
 def calendars(tx: Connection, player_ids: Collection[int], today: str) -> dict[int, str]:
     """Return each player's `calendar` by their id, in one statement."""
     last_day = date.fromisoformat(today)

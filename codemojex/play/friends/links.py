@@ -18,6 +18,7 @@ from codemojex.game.secret import RandomSource
 from codemojex.play.friends.friendships import Contact, as_contact, undecided_among
 from codemojex.play.rooms.members import CODE_ALPHABET
 from codemojex.store.engine import TryAgain
+from codemojex.store.merging import merged
 from codemojex.store.schema import friend_links, players
 from codemojex.store.statements import in_list, rows_from_json, upsert_rows
 
@@ -41,6 +42,7 @@ def get_or_create_token(tx: Connection, player_id: int, now: datetime, rng: Rand
     return get_or_create_tokens(tx, [player_id], now, rng)[player_id]
 
 
+@merged
 def get_or_create_tokens(
     tx: Connection, player_ids: Collection[int], now: datetime, rng: RandomSource
 ) -> dict[int, str]:

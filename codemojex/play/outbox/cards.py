@@ -36,6 +36,7 @@ from codemojex.play.outbox.outbox import (
 )
 from codemojex.play.outbox.payloads import CardUpdate
 from codemojex.play.outbox.priority import Priority
+from codemojex.store.merging import merged
 from codemojex.store.predicates import any_row
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, RowId, TelegramId, cards, guesses, notices
@@ -151,7 +152,7 @@ def reserve(tx: Connection, game_id: int, player_id: int) -> None:
     The card is sent when the player's first guess in the chat is scored, or by `send_composer`. Until then it is not
     refreshed.
     """
-    _get_or_create_composer(tx, game_id, player_id, 0)
+    get_or_create_composers(tx, [(game_id, player_id)])
 
 
 def was_sent(tx: Connection, game_id: int, player_id: int) -> bool:
@@ -169,6 +170,7 @@ def refresh_composer(
     return refs[0] if refs else None
 
 
+@merged
 def get_or_create_composers(tx: Connection, seats: Collection[tuple[int, int]]) -> dict[tuple[int, int], int]:
     """Lock or create the composer of each (game id, player id), in chat order, and return their ids."""
     rows = [{"game": game, "player": player} for game, player in sorted(seats, key=lambda seat: seat[::-1])]

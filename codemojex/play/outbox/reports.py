@@ -11,6 +11,7 @@ from collections.abc import Collection
 from sqlalchemy import Connection, bindparam, select, update
 
 from codemojex.play.people.preferences import PERSONAL_SETTINGS, chosen_values
+from codemojex.store.merging import merged
 from codemojex.store.predicates import any_row
 from codemojex.store.schema import AnyRow, days, friendships, games, guesses, players, reminders, rooms
 from codemojex.store.statements import in_list
@@ -32,7 +33,8 @@ def mark_finished(tx: Connection, player_ids: Collection[int], day: str) -> None
     tx.execute(_MARK_FINISHED, {"players": player_ids, "day": day})
 
 
-def record_interest(tx: Connection, *player_ids: int) -> None:
+@merged
+def record_interest(tx: Connection, player_ids: Collection[int]) -> None:
     """Record that players have shared a link or asked about their friends, which answers all earlier reports."""
     tx.execute(_RESET_IGNORED, {"players": player_ids})
 

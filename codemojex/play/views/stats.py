@@ -25,6 +25,7 @@ from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.boards import FeedLine, delivered_guesses
+from codemojex.store.merging import merged
 from codemojex.store.predicates import IS_CLOSED
 from codemojex.store.schema import AnyRow, finishes, games, rooms, seasons, sums, totals
 from codemojex.store.statements import in_list
@@ -136,6 +137,7 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
     return reduce(_with_daily, unsettled.of(tx, player_id), view)
 
 
+@merged
 def basic_stats(tx: Connection, player_ids: Collection[int], today: str) -> dict[int, StatsView]:
     """Return each player's `stats` with an empty ``trend``, ``totals`` and ``duels``, in at most five statements."""
     dailies = unsettled.of_players(tx, player_ids)

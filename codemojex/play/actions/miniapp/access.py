@@ -4,16 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import TypeVar
 
-from codemojex.game.refusals import GameRefused, GuessRefused, NotAPlayer
+from codemojex.game.refusals import GameRefused, NotAPlayer
 from codemojex.play.context import Actor, Context, Session
-from codemojex.play.context.rate_limits import Refusal
 from codemojex.play.views.miniapp import games, seats
 from codemojex.play.views.miniapp.seats import Claim, Seat
 from codemojex.play.views.miniapp.snapshots import GameKind, GameSnapshot
-
-_R = TypeVar("_R")
+from codemojex.store.pipelining import together
 
 
 def access_refusal(session: Session, actor: Actor) -> GameRefused | None:
@@ -25,45 +22,33 @@ def access_refusal(session: Session, actor: Actor) -> GameRefused | None:
     return None
 
 
-def find_seats(session: Session, requests: Sequence[tuple[Actor, int]]) -> list[Seat | GameRefused]:
-    """Return, for each (actor, game id) pair, the actor's `Seat` in that game or the refusal that denies access."""
-    found_seats = seats.find(
-        session.tx, [Claim(actor.id, actor.chat.id, game_id) for actor, game_id in requests]
-    )
-    return [
-        access_refusal(session, actor) or seat for (actor, _), seat in zip(requests, found_seats, strict=True)
-    ]
-
-
 def require_seat(ctx: Context, game_id: int) -> Seat:
     """Return the actor's seat in a game.
 
     Raises:
         NoSuchGame, NotYourGame: see `seats.find`.
     """
-    return only_result(find_seats(ctx.session, [(ctx.actor, game_id)]))
-
-
-def only_result(outcomes: Sequence[_R | Refusal]) -> _R:
-    """Return the result of a batch of one request, or raise its refusal."""
-    [outcome] = outcomes
-    if isinstance(outcome, GameRefused | GuessRefused):
-        raise outcome
-    return outcome
+    seat = together(seats.find, ctx.tx, Claim(ctx.actor.id, ctx.actor.chat.id, game_id))
+    if isinstance(seat, GameRefused):
+        raise seat
+    return seat
 
 
 def snapshot(ctx: Context, game_id: int) -> GameSnapshot:
     """Return a game as the actor sees it now. Raises the same errors as `require_seat`."""
-    return games.snapshots(ctx.tx, [require_seat(ctx, game_id)], ctx.now, ctx.rules.tz)[0]
+    return together(_snapshots, ctx.session, require_seat(ctx, game_id))
 
 
 def game_snapshots(
     session: Session, watchers: Sequence[tuple[Actor, int]]
 ) -> list[GameSnapshot | GameRefused]:
     """Return the snapshot or the refusal for each (actor, game id) pair, in a constant number of SQL statements."""
-    found_seats = find_seats(session, watchers)
+    claimed = seats.find(session.tx, [Claim(actor.id, actor.chat.id, game_id) for actor, game_id in watchers])
+    found_seats = [
+        access_refusal(session, actor) or seat for (actor, _), seat in zip(watchers, claimed, strict=True)
+    ]
     allowed_seats = [seat for seat in found_seats if isinstance(seat, Seat)]
-    snapshots = iter(games.snapshots(session.tx, allowed_seats, session.now, session.rules.tz))
+    snapshots = iter(_snapshots(session, allowed_seats))
     return [next(snapshots) if isinstance(seat, Seat) else seat for seat in found_seats]
 
 
@@ -82,6 +67,10 @@ def context_for_seat(ctx: Context, seat: Seat) -> Context:
     if chat.id != seat.chat_id:
         chat = replace(chat, id=seat.chat_id, type="supergroup")
     return _with_actor(ctx, replace(ctx.actor, chat=chat))
+
+
+def _snapshots(session: Session, allowed_seats: Sequence[Seat]) -> list[GameSnapshot]:
+    return games.snapshots(session.tx, allowed_seats, session.now, session.rules.tz)
 
 
 def _with_actor(ctx: Context, actor: Actor) -> Context:

@@ -5,7 +5,7 @@ An action that takes a game id raises `NoSuchGame` or `NotYourGame` unless the a
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass
 from enum import StrEnum
@@ -13,7 +13,6 @@ from enum import StrEnum
 from codemojex.game.notes import Notes, check_notes, merge_notes
 from codemojex.game.refusals import (
     CannotGiveUpDaily,
-    GameRefused,
     HintOutOfOrder,
     NoHintsLeft,
     NothingToGiveUp,
@@ -23,15 +22,13 @@ from codemojex.game.refusals import (
 )
 from codemojex.play.actions import challenges, endings, games, hints, sharing
 from codemojex.play.actions.action import action
-from codemojex.play.actions.batching import NotBatched
 from codemojex.play.actions.challenges import ChallengeAccepted, RematchPending, RematchStarted, StillPlaying
+from codemojex.play.actions.daily import DailyAlreadyFinished
+from codemojex.play.actions.daily import start as start_daily
 from codemojex.play.actions.games import IfRunning, Queued
-from codemojex.play.actions.miniapp import dailies
 from codemojex.play.actions.miniapp.access import (
     context_for_seat,
-    find_seats,
     in_private,
-    only_result,
     require_seat,
     snapshot,
 )
@@ -39,15 +36,10 @@ from codemojex.play.actions.sharing import SharedResult
 from codemojex.play.actions.touches import Touches
 from codemojex.play.aids import hints as given_hints
 from codemojex.play.aids import notes as stored_notes
-from codemojex.play.context import Context, Session
+from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
-from codemojex.play.daily import puzzles
-from codemojex.play.friends import links, rivalries
-from codemojex.play.outbox import reports
-from codemojex.play.people import players
+from codemojex.play.friends import rivalries
 from codemojex.play.rooms.game_options import RequestedOptions
-from codemojex.play.views import scorecards
-from codemojex.play.views.miniapp.seats import Seat
 from codemojex.play.views.miniapp.snapshots import GameKind, GameSnapshot
 
 
@@ -100,10 +92,12 @@ def start(
     return snapshot(ctx, result.game.id)
 
 
-@action()
+@action(touches=Touches.PLAYER, crowded=True)
 def daily(ctx: Context) -> GameSnapshot:
     """Start or resume today's daily. If the player has finished it, the snapshot includes their result."""
-    return only_result(dailies.open_many(ctx.session, [ctx]))
+    with in_private(ctx) as chat_ctx:
+        result = start_daily(chat_ctx)
+    return snapshot(ctx, (result.game if isinstance(result, DailyAlreadyFinished) else result).id)
 
 
 @action(cost=challenges.accept.cost, touches=Touches.CHAT)
@@ -125,9 +119,19 @@ def rematch(ctx: Context, game_id: int) -> Entered:
         return _enter_challenge(chat_ctx, lambda: challenges.rematch(chat_ctx, game_id))
 
 
-@action(touches=Touches.PLAYER)
-def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
+@action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True, crowded=True)
+def hint_search(ctx: Context, game_id: int, number: int) -> given_hints.Search | None:
+    """Return the search for the hint with this 1-based number, or None if that is not the player's next hint."""
+    search = given_hints.prepare_search(ctx.tx, require_seat(ctx, game_id).game, ctx.actor.id)
+    return search if number == len(search.earlier_hints) + 1 <= given_hints.MAX_HINTS else None
+
+
+@action(touches=Touches.PLAYER, crowded=True)
+def hint(ctx: Context, game_id: int, number: int, position: int | None = None) -> GameSnapshot:
     """Take the hint with this 1-based number, unless the player already has it.
+
+    Args:
+        position: the result of its `hint_search`; see `hints.ask`.
 
     Raises:
         HintOutOfOrder: it is not their next hint.
@@ -142,7 +146,7 @@ def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
         if not 1 <= number <= hint_count + 1:
             raise HintOutOfOrder
         if number > hint_count:
-            hints.ask(chat_ctx, game_id)
+            hints.ask(chat_ctx, game_id, position)
     return snapshot(ctx, game_id)
 
 
@@ -178,7 +182,7 @@ def give_up(ctx: Context, game_id: int) -> GameSnapshot:
     return snapshot(ctx, game_id)
 
 
-@action(touches=Touches.PLAYER)
+@action(touches=Touches.PLAYER, crowded=True)
 def share(ctx: Context, game_id: int) -> SharedResult:
     """Return the player's result in a game.
 
@@ -187,41 +191,11 @@ def share(ctx: Context, game_id: int) -> SharedResult:
     """
     seat = require_seat(ctx, game_id)
     with context_for_seat(ctx, seat) as chat_ctx:
+        chat_ctx.find_player()  # this locks their row, so that two requests do not both create a link
         shared_result = sharing.share(chat_ctx, seat.day or game_id)
     if shared_result is None:
         raise NothingToShare
     return shared_result
-
-
-def share_many(
-    session: Session, contexts: Sequence[Context], game_ids: Sequence[int]
-) -> list[SharedResult | GameRefused | NotBatched]:
-    """Return the result or the refusal of `share` for each daily, in a constant number of statements."""
-    tx = session.tx
-    seats = find_seats(session, [(ctx.actor, id) for ctx, id in zip(contexts, game_ids, strict=True)])
-    keys = {
-        (seat.player_id, seat.game.id) for seat in seats if isinstance(seat, Seat) and seat.day is not None
-    }
-    if keys:
-        players.lock_all(tx, {player_id for player_id, _ in keys})
-    results = puzzles.load_finished_dailies(tx, keys) if keys else {}
-    tokens: dict[int, str] = {}
-    if player_ids := sorted({player_id for player_id, _ in results}):
-        reports.record_interest(tx, *player_ids)
-        tokens = links.get_or_create_tokens(tx, player_ids, session.now, session.rules.rng)
-
-    def outcome(ctx: Context, seat: Seat) -> SharedResult | GameRefused | NotBatched:
-        if seat.day is None:
-            return NotBatched()
-        if (result := results.get((seat.player_id, seat.game.id))) is None:
-            return NothingToShare()
-        card = scorecards.daily_scorecard(result.shared, is_past=seat.day < ctx.today)
-        return SharedResult(card, friend_token=tokens[seat.player_id])
-
-    return [
-        outcome(ctx, seat) if isinstance(seat, Seat) else seat
-        for ctx, seat in zip(contexts, seats, strict=True)
-    ]
 
 
 _STATUS_BY_RESULT_TYPE = {

@@ -1,7 +1,7 @@
-"""Read the state that the Mini App loads when it opens, for many actors together.
+"""Read the state that the Mini App loads when it opens.
 
-The number of statements is constant, except that each group costs a few more. So does each player who is in a friends'
-room or has played a duel.
+A crowd shares these queries. Only each group costs a few more, and so does each player who is in a friends' room or
+has played a duel.
 """
 
 from __future__ import annotations
@@ -13,26 +13,28 @@ from datetime import datetime, timedelta
 from enum import StrEnum
 from typing import NamedTuple
 
+from sqlalchemy import Connection
+
 from codemojex.game.calendar import daily_closes_at, day_in_play, local_day
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
-from codemojex.game.refusals import DayOver, GameRefused
-from codemojex.play.actions.miniapp.access import game_snapshots
+from codemojex.game.refusals import DayOver
+from codemojex.play.actions.miniapp.access import snapshot
 from codemojex.play.admission import routing
-from codemojex.play.context import Context, Session
+from codemojex.play.context import Context
 from codemojex.play.daily import streaks
-from codemojex.play.daily.daily import oldest_day
 from codemojex.play.friends import rivalries
 from codemojex.play.friends.rivalries import RivalStanding
 from codemojex.play.people.languages import language_for
 from codemojex.play.rooms import games, rooms
-from codemojex.play.rooms.game_options import options_for
+from codemojex.play.rooms.game_options import RequestedOptions, options_for
 from codemojex.play.rooms.games import GameOptions
 from codemojex.play.rooms.rooms import ChatRef, Room, RoomKind
 from codemojex.play.views.miniapp import profiles
 from codemojex.play.views.miniapp import rooms as room_views
 from codemojex.play.views.miniapp.profiles import DailyAttempt, Experience, Profile
 from codemojex.play.views.miniapp.snapshots import GameKind, GameSnapshot, RoomSnapshot
+from codemojex.store.merging import shared
 
 _MAX_RIVALS = 5
 _EXPIRY_NOTICE_PERIOD = timedelta(minutes=50)
@@ -88,81 +90,50 @@ class _Place(NamedTuple):
     options: GameOptions
 
 
-def read_many(session: Session, contexts: Sequence[Context]) -> list[AppSession | GameRefused]:
-    """Return the state of each actor. The caller checks their access."""
-    tx = session.tx
-    profile_by_id = profiles.read(tx, {ctx.actor.id for ctx in contexts})
-    registered = [ctx for ctx in contexts if ctx.actor.id in profile_by_id]
-    attempts = profiles.daily_attempts(
-        tx,
-        {
-            (ctx.actor.id, day)
-            for ctx in registered
-            for day in (ctx.today, oldest_day(ctx.at, ctx.rules.tz), profile_by_id[ctx.actor.id].sender.daily)
-            if day is not None
-        },
+def read(ctx: Context) -> AppSession:
+    """Return the actor's state."""
+    tx, actor = ctx.tx, ctx.actor
+    profile = profiles.read(tx, [actor.id])[actor.id]
+    sender, day = profile.sender, ctx.today
+    attempts, run = {(actor.id, day): DailyAttempt()}, None
+    if profile.registered_at is not None:
+        day = ctx.daily_day()
+        attempts = profiles.daily_attempts(tx, {(actor.id, day), (actor.id, sender.daily or day)})
+        run = streaks.latest_runs(tx, [actor.id]).get(actor.id)
+    place = (
+        _private_place(ctx, profile, attempts)
+        if actor.private
+        else _group_place(tx, actor.chat, ctx.rules.defaults)
     )
-    runs = streaks.latest_runs(tx, {ctx.actor.id for ctx in registered})
-    room_by_id = room_views.snapshots(
-        tx, [id for id, each in profile_by_id.items() if each.sender.is_in_room]
+    experience = profiles.experiences(tx, [(actor.id, place.game_id)])[actor.id, place.game_id]
+    game = None if place.game_id is None else snapshot(ctx, place.game_id)
+    return AppSession(
+        registered_at=profile.registered_at,
+        language=profile.settings.get("language")
+        or language_for(None if actor.person is None else actor.person.language),
+        learning=experience.is_learning,
+        checks_drafts=profile.settings.get("check") != "off",
+        game=game,
+        room=room_views.snapshots(tx, [actor.id]).get(actor.id) if sender.is_in_room else None,
+        day=day,
+        daily=_daily_state(attempts[actor.id, day], is_routed=sender.daily == day),
+        opens_daily=_opens_daily(ctx, game, experience),
+        streak=streaks.current_length(run, day),
+        expired_daily_id=_expired_daily_id(ctx, profile, attempts),
+        level=place.options.level,
+        mode=place.options.mode,
+        theme=place.options.theme,
+        rivals=rivalries.standings(tx, actor.id, _MAX_RIVALS) if profile.has_rivals else [],
+        is_reachable_again=actor.reachable and not sender.reachable,
     )
-    places = _find_places(contexts, profile_by_id, attempts)
-    seats = [(ctx.actor, place.game_id) for ctx, place in zip(contexts, places, strict=True)]
-    experiences = profiles.experiences(tx, {(actor.id, game_id) for actor, game_id in seats})
-    snapshots = iter(game_snapshots(session, [(actor, id) for actor, id in seats if id is not None]))
-
-    def build(ctx: Context, place: _Place) -> AppSession | GameRefused:
-        game = None if place.game_id is None else next(snapshots)
-        if isinstance(game, GameRefused):
-            return game
-        actor = ctx.actor
-        profile, experience = profile_by_id[actor.id], experiences[actor.id, place.game_id]
-        day = profiles.day_to_open(actor.id, attempts, ctx.at, ctx.rules.tz)
-        return AppSession(
-            registered_at=profile.registered_at,
-            language=profile.settings.get("language")
-            or language_for(None if actor.person is None else actor.person.language),
-            learning=experience.is_learning,
-            checks_drafts=profile.settings.get("check") != "off",
-            game=game,
-            room=room_by_id.get(actor.id),
-            day=day,
-            daily=_daily_state(attempts[actor.id, day], is_routed=profile.sender.daily == day),
-            opens_daily=_opens_daily(ctx, game, experience),
-            streak=streaks.current_length(runs.get(actor.id), day),
-            expired_daily_id=_expired_daily_id(ctx, profile, attempts),
-            level=place.options.level,
-            mode=place.options.mode,
-            theme=place.options.theme,
-            rivals=rivalries.standings(tx, actor.id, _MAX_RIVALS) if profile.has_rivals else [],
-            is_reachable_again=actor.reachable and not profile.sender.reachable,
-        )
-
-    return [build(ctx, place) for ctx, place in zip(contexts, places, strict=True)]
 
 
-def _find_places(
-    contexts: Sequence[Context], profile_by_id: Mapping[int, Profile], attempts: _Attempts
-) -> list[_Place]:
-    member_by_group: dict[ChatRef, Context] = {
-        ctx.actor.chat: ctx for ctx in contexts if not ctx.actor.private
-    }
-    place_by_group = {group: _group_place(ctx) for group, ctx in member_by_group.items()}
-    return [
-        _private_place(ctx, profile_by_id[ctx.actor.id], attempts)
-        if ctx.actor.private
-        else place_by_group[ctx.actor.chat]
-        for ctx in contexts
-    ]
-
-
-def _group_place(ctx: Context) -> _Place:
-    actor, tx = ctx.actor, ctx.tx
-    room = rooms.find(tx, actor.chat) or Room(0, RoomKind.GROUP, actor.chat.id, actor.thread_id, "")
+@shared
+def _group_place(tx: Connection, group: ChatRef, defaults: RequestedOptions) -> _Place:
+    room = rooms.find(tx, group) or Room(0, RoomKind.GROUP, group.id, group.thread_id or 0, "")
     game = games.find_open_game(tx, room) or games.last_closed_game(tx, room)
-    return _Place(
-        None if game is None else game.id, options_for(tx, room, actor.id, None, ctx.rules.defaults)
-    )
+    # A group's options do not depend on the player.
+    return _Place(None if game is None else game.id, options_for(tx, room, 0, None, defaults))
 
 
 def _private_place(ctx: Context, profile: Profile, attempts: _Attempts) -> _Place:

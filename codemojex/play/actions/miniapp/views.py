@@ -6,11 +6,10 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
-from codemojex.game.refusals import GameRefused
 from codemojex.play.actions import records
 from codemojex.play.actions.action import action
 from codemojex.play.actions.miniapp import sessions
-from codemojex.play.actions.miniapp.access import game_snapshots, only_result, snapshot
+from codemojex.play.actions.miniapp.access import snapshot
 from codemojex.play.actions.miniapp.sessions import AppSession
 from codemojex.play.actions.records import Leaders
 from codemojex.play.context import Actor, Context, Session
@@ -26,7 +25,7 @@ from codemojex.play.views.miniapp.snapshots import GameSnapshot, RoomSnapshot
 from codemojex.play.views.miniapp.versions import Version
 from codemojex.play.views.stats import LevelStats, StatsView
 
-_read_action = action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
+_read_action = action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True, crowded=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +53,7 @@ class AppStats:
 @_read_action
 def session(ctx: Context) -> AppSession:
     """Return the actor's current state."""
-    return only_result(sessions.read_many(ctx.session, [ctx]))
+    return sessions.read(ctx)
 
 
 @_read_action
@@ -67,31 +66,15 @@ def game(ctx: Context, game_id: int) -> GameSnapshot:
     return snapshot(ctx, game_id)
 
 
-def game_many(
-    session: Session, contexts: Sequence[Context], game_ids: Sequence[int]
-) -> list[GameSnapshot | GameRefused]:
-    """Return the result or the refusal of `game` for each actor, in a constant number of statements."""
-    return game_snapshots(session, [(ctx.actor, id) for ctx, id in zip(contexts, game_ids, strict=True)])
-
-
 @_read_action
 def stats(ctx: Context) -> AppStats:
     """Return the actor's statistics."""
-    return stats_many(ctx.session, [ctx])[0]
+    player_id, today = ctx.actor.id, ctx.today
+    calendar = streaks.calendar(ctx.tx, player_id, today)
+    return _as_app_stats(stats_view.basic_stats(ctx.tx, [player_id], today)[player_id], today, calendar)
 
 
-def stats_many(session: Session, contexts: Sequence[Context]) -> list[AppStats]:
-    """Return each actor's statistics, in a constant number of statements. The caller checks their access."""
-    stats_by_key = {}
-    for today in {ctx.today for ctx in contexts}:  # a batch can span midnight
-        player_ids = {ctx.actor.id for ctx in contexts if ctx.today == today}
-        calendars = streaks.calendars(session.tx, player_ids, today)
-        for id, view in stats_view.basic_stats(session.tx, player_ids, today).items():
-            stats_by_key[id, today] = _as_app_stats(view, today, calendars[id])
-    return [stats_by_key[ctx.actor.id, ctx.today] for ctx in contexts]
-
-
-@_read_action
+@action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
 def leaderboard(ctx: Context, period: Period) -> tuple[Leaders, bool]:
     """Return the global leaderboards, and whether they show the actor's name to other players."""
     return records.leaderboard(ctx, period), preferences.chosen(ctx.tx, ctx.actor.id).get("name") == "shown"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -11,15 +10,14 @@ from typing import Any, NamedTuple
 
 from sqlalchemy import BigInteger, Connection, Text, func, select
 
-from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level
 from codemojex.play.admission.senders import SenderState
-from codemojex.play.daily import daily
 from codemojex.play.friends import rivalries
 from codemojex.play.people.preferences import PERSONAL_SETTINGS, chosen_values
 from codemojex.play.rooms.game_options import last_level_query
 from codemojex.play.rooms.games import GameState
 from codemojex.play.views.cards import is_learning_condition
+from codemojex.store.merging import merged
 from codemojex.store.predicates import IS_OPEN, any_row, is_crack
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, friendships, games, guesses, members, players, rooms
@@ -70,40 +68,32 @@ class Experience(NamedTuple):
     guessed_at: datetime | None
 
 
-def read(tx: Connection, player_ids: Collection[int]) -> defaultdict[int, Profile]:
+@merged
+def read(tx: Connection, player_ids: Collection[int]) -> dict[int, Profile]:
     """Return the profiles by player id, in two statements, or in one if nobody is registered."""
     rows = tx.execute(_SELECT_PROFILES, {"players": player_ids}).all() if player_ids else []
     duellist_ids = rivalries.players_with_duels(tx, [row.id for row in rows])
-    return defaultdict(Profile, {row.id: _as_profile(row, row.id in duellist_ids) for row in rows})
+    return dict.fromkeys(player_ids, Profile()) | {
+        row.id: _as_profile(row, row.id in duellist_ids) for row in rows
+    }
 
 
-def daily_attempts(
-    tx: Connection, keys: Collection[tuple[int, str]]
-) -> defaultdict[tuple[int, str], DailyAttempt]:
+@merged
+def daily_attempts(tx: Connection, keys: Collection[tuple[int, str]]) -> dict[tuple[int, str], DailyAttempt]:
     """Return the attempts by (player id, day), in at most one statement."""
     wanted = [{"player_id": player_id, "day": day} for player_id, day in keys]
     rows = fetch(tx, _attempts_query(tx.dialect.name), {"attempts": wanted}) if wanted else []
-    return defaultdict(
-        DailyAttempt,
-        {
-            (row.player_id, row.day): DailyAttempt(
-                row.game_id, row.state == GameState.OPEN, row.used, row.cracked or row.used >= row.guess_limit
-            )
-            for row in rows
-            if row.game_id is not None
-        },
-    )
+    return {
+        (row.player_id, row.day): DailyAttempt()
+        if row.game_id is None
+        else DailyAttempt(
+            row.game_id, row.state == GameState.OPEN, row.used, row.cracked or row.used >= row.guess_limit
+        )
+        for row in rows
+    }
 
 
-def day_to_open(
-    player_id: int, attempts: Mapping[tuple[int, str], DailyAttempt], at: datetime, tz: str
-) -> str:
-    """Return `Context.daily_day` without a query. ``attempts`` must cover `daily.oldest_day`."""
-    day = daily.oldest_day(at, tz)
-    attempt = attempts[player_id, day]
-    return day if attempt.guess_count and not attempt.has_finished else local_day(at, tz)
-
-
+@merged
 def experiences(
     tx: Connection, keys: Collection[tuple[int, int | None]]
 ) -> dict[tuple[int, int | None], Experience]:

@@ -9,12 +9,14 @@ from sqlalchemy import Connection, select
 from codemojex.play.people.players import full_name
 from codemojex.play.rooms.members import members_by_room
 from codemojex.play.views.miniapp.snapshots import RaceResult, RoomMember, RoomSnapshot
+from codemojex.store.merging import merged
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, games, members, players, rooms
 from codemojex.store.statements import in_list
 
 
+@merged
 def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnapshot]:
     """Return each player's friends' room, by player id. Players without a room are omitted."""
     rows = fetch(tx, _SELECT_JOINED_ROOMS, {"players": player_ids}) if player_ids else []

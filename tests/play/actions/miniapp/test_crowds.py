@@ -6,6 +6,7 @@ import asyncio
 from dataclasses import replace
 from datetime import timedelta
 from itertools import product
+from unittest.mock import Mock
 
 import pytest
 
@@ -13,7 +14,6 @@ from codemojex.concurrency.batcher import Batcher
 from codemojex.game.calendar import day_end, local_day
 from codemojex.game.refusals import Banned, DayOver, GameRefused
 from codemojex.play.actions import daily, friends
-from codemojex.play.actions.crowds import CROWD_ACTIONS
 from codemojex.play.actions.miniapp import games, reviews, views
 from codemojex.play.aids import coaching
 from codemojex.play.context import Actor, Context
@@ -221,8 +221,9 @@ async def test_a_daily_that_was_closed_early_is_neither_shown_nor_opened(app):
 
 
 async def test_the_runner_reports_the_longest_wait_of_its_batchers(app, monkeypatch):
-    batchers = [each for queue in app.runner._queues for each in queue._batchers]
-    assert len(batchers) > len(CROWD_ACTIONS) + 2
+    await app.daily(ADA)
+    batchers = [each for queue in app.runner._queues() for each in getattr(queue, "_batchers", [queue])]
+    assert {app.runner._computations, *app.runner._crowds[games.daily.apply]._batchers} < set(batchers)
     for slow in batchers:
         monkeypatch.setattr(Batcher, "waited_s", property(lambda self, slow=slow: 2.0 * (self is slow)))
         assert app.runner.waited_s == 2
@@ -231,7 +232,7 @@ async def test_the_runner_reports_the_longest_wait_of_its_batchers(app, monkeypa
 async def test_a_review_that_is_requested_twice_in_a_batch_is_queued_once(app, monkeypatch):
     game_id = await app.solo(ADA)
     await app.guess(ADA, game_id, SECRET)
-    questions = []
-    monkeypatch.setattr(coaching, "ask_all", lambda _, asked, *__: questions.extend(asked))
+    ask = Mock(wraps=coaching.ask)
+    monkeypatch.setattr(coaching, "ask", ask)
     assert await together(app, [ADA, ADA], reviews.request, game_id) == [None, None]
-    assert len(questions) == 1
+    assert ask.call_count == 1
