@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import asdict
 from typing import TYPE_CHECKING, Annotated, Any
 
@@ -13,8 +14,8 @@ from codemojex.cli.common import Json, load_admin_settings, load_settings
 from codemojex.concurrency import runtime
 
 if TYPE_CHECKING:
-    from codemojex.config.settings import Settings
     from codemojex.monitoring.findings import Finding
+    from codemojex.monitoring.roles import RoleStatus
 
 
 def doctor(
@@ -64,18 +65,18 @@ def doctor(
         if not as_json:
             print_findings(findings[-1:])
 
-    async def check_service_and_roles(settings: Settings) -> list[Finding]:
-        from codemojex.cli.deploy.status import check_processes
+    def annotate_roles(found: list[Finding], statuses: Sequence[RoleStatus]) -> list[Finding]:
+        from codemojex.cli.deploy.status import add_service
+        from codemojex.cli.doctor.roles import role_as_json
 
-        has_database = any(each.what == "database" and each.level is Level.OK for each in findings)
-        process_findings, found_roles = await check_processes(settings, has_database=has_database)
-        roles.update(found_roles)
-        return process_findings
+        roles.update({status.role: role_as_json(status) for status in statuses})
+        return found if preflight else add_service(settings, found)
 
     async def run_checks() -> None:
         from codemojex.cli.doctor.checks import examine
+        from codemojex.monitoring.checks.table import DOCTOR, PREFLIGHT
 
-        async for finding in examine(settings, None if preflight else check_service_and_roles, full=full):
+        async for finding in examine(settings, PREFLIGHT if preflight else DOCTOR, annotate_roles, full=full):
             report(finding)
 
     report(system_finding())

@@ -61,29 +61,3 @@ def shortfall_finding(what: str, shortfall: Shortfall | None) -> Finding:
     unserved, judged, cause = shortfall
     seen = f"{unserved} of the last {judged} people were not served: {cause.detail}"
     return Finding(what, Level.FAILED, seen, cause.fix)
-
-
-# The checks whose failure makes each check fail too, directly or indirectly. Causes come first.
-CAUSES: dict[str, tuple[str, ...]] = {
-    "disk": (),
-    "backup disk": (),
-    "database": ("disk",),
-    "queue": ("disk",),
-    "integrity": (),
-    "backups": ("disk", "backup disk", "database", "integrity"),
-    # A bot stalls when Telegram cannot reach its webhook, and the webhook check fails when a bot cannot listen.
-    "webhook": ("disk", "database", "bot"),
-    "bot": ("disk", "database", "webhook"),
-    "worker": ("disk", "database", "queue"),
-    "notifier": ("disk", "database"),
-    "scoring": ("disk", "database", "queue", "worker"),
-    "coaching": ("disk", "database", "queue", "worker"),
-    "notifications": ("disk", "database", "queue", "notifier"),
-    "guesses": ("disk", "database", "queue", "worker", "scoring"),
-    "messages": ("disk", "database", "queue", "worker", "notifier", "scoring", "notifications"),
-    "outcomes": ("disk", "database", "queue"),
-    FAILED_UPDATES: ("disk", "database"),
-    UNSCORED_GUESSES: ("disk", "database", "queue", "worker", "scoring"),
-    MISSING_REPLIES: ("disk", "database", "notifier"),
-    FAILED_APP_REQUESTS: ("disk", "database"),
-}

@@ -5,12 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from datetime import timedelta
 
-from codemojex.monitoring.checks.progress import backlog_findings
 from codemojex.monitoring.findings import EarlyWarning, Finding, Level
 from codemojex.monitoring.health import Health
 from codemojex.monitoring.queries.reports import PoisonedUpdate
 from codemojex.monitoring.roles import RoleState, RoleStatus
-from codemojex.store.heartbeats import ProcessState
+from codemojex.store.heartbeats import ProcessState, Role
 from emq.console.history import History
 from emq.console.markup import Content, Html, table, tag
 
@@ -19,12 +18,13 @@ _ENDED_PROCESSES_SHOWN = 3
 
 
 def render_banners(
-    health: Health, queues: History, failed_updates: Sequence[PoisonedUpdate], checks: Sequence[Finding] = ()
+    health: Health, queues: History, failed_updates: Sequence[PoisonedUpdate], checks: Sequence[Finding]
 ) -> list[Html]:
     """Render failures in red and warnings in amber, or one green banner if there are none."""
+    unreadable_queues = queues.errors_by_queue.items()
     problems = [
         *(_banner(_describe(each), "note bad") for each in checks if each.level is Level.FAILED),
-        *(_banner(text, "note bad") for text in _failures(health, queues)),
+        *(_banner(f"Queue {name} cannot be read: {error}", "note bad") for name, error in unreadable_queues),
         *(_banner(_describe(each), "note") for each in checks if isinstance(each, EarlyWarning)),
         *(_banner(text, "note") for text in _warnings(health, queues, failed_updates)),
     ]
@@ -32,7 +32,8 @@ def render_banners(
 
 
 def _describe(finding: Finding) -> str:
-    return f"{_capitalize(finding.what)}: {finding.seen.rstrip('.')}. {_capitalize(finding.cure)}."
+    subject = f"The {finding.what} is" if finding.what in tuple(Role) else f"{_capitalize(finding.what)}:"
+    return f"{subject} {finding.seen.rstrip('.')}. {_capitalize(finding.cure)}."
 
 
 def _capitalize(text: str) -> str:
@@ -45,28 +46,13 @@ def _banner(text: str, style: str) -> Html:
     return tag("p", parts, class_=style)
 
 
-def _failures(health: Health, queues: History) -> Iterator[str]:
-    for status in health.roles:
-        if status.failed:
-            yield f"The {status.role} is {status.summary}. {status.fix.capitalize()}."
-    if queues.error:
-        yield f"The queue server is unavailable: {queues.error}"
-    for name, error in queues.errors_by_queue.items():
-        yield f"Queue {name} cannot be read: {error}"
-    if health.missing_indexes:
-        yield f"Database indexes are missing: {', '.join(health.missing_indexes)}. Run `codemojex db upgrade`."
-    for finding in backlog_findings(health.backlog.unscored_since, health.backlog.pending_since, health.now):
-        if finding.is_problem:
-            yield f"{_capitalize(finding.seen)}. {_capitalize(finding.cure)}."
-
-
 def _warnings(health: Health, queues: History, failed_updates: Sequence[PoisonedUpdate]) -> Iterator[str]:
     if health.maintenance_at:
         yield (
             f"Maintenance mode has been on since {health.maintenance_at:%Y-%m-%d %H:%M} UTC. "
             "Incoming messages are held until you run `codemojex maintenance off`."
         )
-    if all(status.state is RoleState.NOT_STARTED for status in health.roles):
+    if health.roles and all(status.state is RoleState.NOT_STARTED for status in health.roles):
         yield "This deployment has not been started yet. Run `codemojex up`."
     else:
         for status in health.roles:

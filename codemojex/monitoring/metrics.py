@@ -14,7 +14,7 @@ from prometheus_client.core import HistogramMetricFamily
 from prometheus_client.registry import Collector
 
 import emq
-from codemojex.monitoring.checks.machine import MachineChecks
+from codemojex.monitoring.checks.target import Target
 from codemojex.monitoring.findings import Finding
 from codemojex.monitoring.health import Health
 from codemojex.monitoring.metric_definitions import DEFINITIONS
@@ -54,7 +54,7 @@ def collect_process_metrics(parts: Parts, states: Sequence[PartState]) -> Iterat
     free_bytes = dict(_free_disk_bytes(parts.folders))
     yield _metric("codemojex_disk_free_bytes", free_bytes)
     if parts.checks is not None:
-        yield from _check_metrics(parts.checks, parts.outcomes)
+        yield from _check_metrics(parts.checks, parts.findings)
     if parts.bot is not None:
         yield from _update_source_metrics(parts.bot, parts.clock())
         yield from _intake_metrics(parts.bot, parts.miniapp)
@@ -121,9 +121,9 @@ def _free_disk_bytes(folders: Mapping[str, Path]) -> Iterator[tuple[str, float]]
                 yield part, free_bytes
 
 
-def _check_metrics(checks: MachineChecks, outcomes: Sequence[Finding]) -> Iterator[Metric]:
-    now, backup_at, expires_at = datetime.now(UTC), checks.last_backup_at, checks.certificate_expires_at
-    findings = [*checks.findings, *outcomes]
+def _check_metrics(checks: Target, findings: Sequence[Finding]) -> Iterator[Metric]:
+    now, backup_at = datetime.now(UTC), checks.last_backup_at
+    expires_at = checks.public and checks.public.certificate and checks.public.certificate.expires_at
     yield _metric("codemojex_check_failing", {each.what: float(each.is_problem) for each in findings})
     yield _metric("codemojex_backup_age_seconds", {"": _age_s(backup_at, now)} if backup_at else {})
     yield _metric("codemojex_certificate_expiry_seconds", {"": _age_s(now, expires_at)} if expires_at else {})

@@ -5,25 +5,16 @@ from __future__ import annotations
 import asyncio
 
 import structlog
-from sqlalchemy import Connection
 
 from codemojex.concurrency.retry import sleep_unless_stopped
-from codemojex.config.settings import Settings
-from codemojex.monitoring import readiness
 from codemojex.monitoring.alerts.alerter import Alerter
 from codemojex.monitoring.alerts.copies import Copy, DatabaseCopy, QueueCopy
+from codemojex.monitoring.checks import sources
 from codemojex.monitoring.checks.bot_findings import BotFindings
-from codemojex.monitoring.checks.data import data_findings
-from codemojex.monitoring.checks.machine import MachineChecks
-from codemojex.monitoring.checks.outcomes import check_outcomes
-from codemojex.monitoring.checks.progress import check_oldest_guesses, role_finding
-from codemojex.monitoring.checks.standby import StandbyCheck
-from codemojex.monitoring.findings import EarlyWarning, Finding, Level
+from codemojex.monitoring.checks.checker import Checker
+from codemojex.monitoring.checks.table import ALERTS, METRICS, checks_of
+from codemojex.monitoring.findings import Finding, Level
 from codemojex.monitoring.parts import Parts
-from codemojex.monitoring.probe import Probe, explain_error
-from codemojex.monitoring.queues import read_status, work_findings
-from codemojex.monitoring.roles import read_roles
-from codemojex.store import deployment
 
 log = structlog.get_logger(__name__)
 
@@ -31,29 +22,8 @@ INTERVAL_S = 15.0
 """The time between rounds while a check finds a problem."""
 HEALTHY_INTERVAL_S = 30.0
 FIRST_DELAY_S = 5.0  # the listeners start meanwhile
-_SERVER_TIMEOUT_S = 8.0
+_TIMEOUT_S = 8.0
 _SHUTDOWN_TIMEOUT_S = 1.0
-
-_FIX_BY_SERVER = {
-    "database": "restore access; the bot reconnects by itself, and Telegram keeps new messages for a day",
-    "queue": "start the queue server, or check its memory and REDIS_URL; guesses are saved and scored afterwards",
-}
-
-
-def _server_finding(name: str, error: str) -> Finding:
-    """Report on the ``database`` or the ``queue``, given its error, which is empty if it works."""
-    return (
-        Finding(name, Level.FAILED, error, _FIX_BY_SERVER[name])
-        if error
-        else Finding(name, Level.OK, "answers")
-    )
-
-
-def _outcomes_finding(error: str) -> Finding:
-    """Report whether outcomes could be checked, because an outage would otherwise go unnoticed."""
-    if error:
-        return EarlyWarning.of("outcomes", f"cannot be checked: {error}", "run `codemojex doctor`")
-    return Finding("outcomes", Level.OK, "checked")
 
 
 class Monitor:
@@ -63,23 +33,17 @@ class Monitor:
         alerter: None if alerts are off. The servers and roles are then left to `/ready` and the metrics.
     """
 
-    def __init__(self, settings: Settings, parts: Parts, alerter: Alerter | None) -> None:
-        is_bot = parts.bot is not None
-        self.checks = MachineChecks(settings, parts.store, public=is_bot, is_bot=is_bot)
-        self._settings = settings
+    def __init__(self, parts: Parts, alerter: Alerter | None) -> None:
+        parts.checks = target = parts.target()
+        target.bot_findings = BotFindings(parts.store, parts.bot.entry if parts.bot else None, parts.miniapp)
+        if parts.bot is not None:
+            from codemojex.monitoring.checks.public import PublicChecks  # loads the HTTP client
+
+            target.public = PublicChecks(parts.settings, parts.store, is_bot=True)
+        self._checker = Checker(METRICS if alerter is None else ALERTS, target, _TIMEOUT_S)
         self._parts = parts
         self._alerter = alerter
-        self._database = Probe(
-            lambda: parts.store.transact(self._check_database, durable=False),
-            explain_error,
-            _SERVER_TIMEOUT_S,
-        )
-        self._standby = StandbyCheck(parts.store)
-        self._queue = Probe(lambda: parts.queue.command("PING"), explain_error, _SERVER_TIMEOUT_S)
-        self._status = Probe(lambda: read_status(parts.queue, settings), explain_error, _SERVER_TIMEOUT_S)
-        self._outcomes = Probe(self._check_outcomes, explain_error, _SERVER_TIMEOUT_S)
-        self._bot_findings = BotFindings(parts.store, parts.bot.entry if parts.bot else None, parts.miniapp)
-        self._queue_copy = QueueCopy(parts.queue, settings.bot_id)
+        self._queue_copy = QueueCopy(parts.queue, parts.settings.bot_id)
         self._logged_problems: set[str] = set()
         self._stop = asyncio.Event()
 
@@ -96,9 +60,7 @@ class Monitor:
         finally:
             loop_task.cancel()
             stop_task.cancel()
-            probes = self.checks, self._database, self._standby, self._queue, self._status, self._outcomes
-            closing = (probe.close() for probe in probes)
-            await asyncio.gather(loop_task, stop_task, *closing, return_exceptions=True)
+            await asyncio.gather(loop_task, stop_task, self._checker.aclose(), return_exceptions=True)
 
     def stop(self) -> None:
         """Make `run` return."""
@@ -106,31 +68,16 @@ class Monitor:
 
     async def check(self) -> list[Finding]:
         """Run one round of checks, send the alerts that are due, and return the findings."""
-        servers = () if self._alerter is None else (self._database, self._standby, self._queue, self._status)
-        await asyncio.gather(
-            self.checks.refresh(), self._outcomes.refresh(), *(probe.refresh() for probe in servers)
-        )
-        self._parts.outcomes = self._outcomes.result or ()
-        findings = [*self.checks.findings, *self._parts.outcomes]
-        self._log_changes(findings)
-        if self._alerter is None:
-            return findings
-        queue = readiness.queue_readiness(
-            readiness.server_readiness("queue", self._queue.error, None), (), self._parts.bursts.failing_s()
-        )
-        findings += [
-            _server_finding("database", self._standby.error or self._database.error),
-            _server_finding("queue", queue.reason),
-            _outcomes_finding(self._outcomes.error),
-        ]
-        copies: list[Copy] = [] if self._database.error else [DatabaseCopy(self._parts.store)]
-        copies += [] if self._queue.error else [self._queue_copy]
-        findings += self._database.result or []
-        if status := self._status.result:
-            # The ledger has one entry for each name, so keep the most urgent problem.
-            by_name = {each.what: each for each in reversed(work_findings(status, self._settings, findings))}
-            findings = [*(each for each in findings if each.what not in by_name), *by_name.values()]
-        await self._alerter.update(findings, copies)
+        findings, exported_checks = await self._checker.run(), checks_of(METRICS)
+        self._parts.findings = [each for each in findings if each.what in exported_checks]
+        self._log_changes(self._parts.findings)
+        if self._alerter is not None:
+            probes = self._checker.probes
+            copies: list[Copy] = [] if probes[sources.WRITES].error else [DatabaseCopy(self._parts.store)]
+            copies += [] if probes[sources.QUEUE].error else [self._queue_copy]
+            # The ledger has one entry for each name, so keep the most urgent problem, which comes first.
+            most_urgent = [each for each in findings if each is self._checker.target.latest[each.what]]
+            await self._alerter.update(most_urgent, copies)
         return findings
 
     async def _check_periodically(self) -> None:
@@ -138,17 +85,6 @@ class Monitor:
         while not self._stop.is_set():
             has_problem = any(finding.is_problem for finding in await self.check())
             await sleep_unless_stopped(self._stop, INTERVAL_S if has_problem else HEALTHY_INTERVAL_S)
-
-    async def _check_outcomes(self) -> list[Finding]:
-        parts, now = self._parts, self._parts.clock()
-        await self._bot_findings.publish(now)
-        return await check_outcomes(parts.store, parts.guess_lanes, now)
-
-    def _check_database(self, tx: Connection) -> list[Finding]:
-        """Check that the database accepts writes, and return the findings about roles, backlog and data."""
-        now = self._parts.clock()
-        deployment.record_write_check(tx, now)
-        return [*map(role_finding, read_roles(tx)), *check_oldest_guesses(tx, now), *data_findings(tx, now)]
 
     def _log_changes(self, findings: list[Finding]) -> None:
         for finding in findings:

@@ -10,7 +10,8 @@ from typing import TYPE_CHECKING
 
 import emq
 from codemojex.coach.worker import CoachWorker
-from codemojex.monitoring.checks.machine import MachineChecks
+from codemojex.config.settings import Settings
+from codemojex.monitoring.checks.target import Target
 from codemojex.monitoring.findings import Finding
 from codemojex.scoring.bursts import Bursts
 from codemojex.scoring.guess_lanes import GuessLanes
@@ -69,11 +70,12 @@ class Parts:
         notify_queue, coach_queue: the names of the other queues.
         clock: the clock used for timestamps in the database.
         folders: the local data folders of the ``database`` and the ``queue``, if they are embedded.
-        bot, miniapp, outbound, worker, coach, checks: each is None if the process does not run that component.
-        outcomes: the latest findings of `check_outcomes`.
+        bot, miniapp, outbound, worker, coach: each is None if the process does not run that component.
+        checks, findings: what the monitor examines, and its latest findings for the metrics.
         restarts: how often each part has been restarted after a crash.
     """
 
+    settings: Settings
     store: Store
     queue: emq.Connector
     guess_lanes: GuessLanes
@@ -87,7 +89,13 @@ class Parts:
     worker: ScoreWorker | None = None
     coach: CoachWorker | None = None
     sweeper: Sweeper | None = None
-    checks: MachineChecks | None = None
-    outcomes: Sequence[Finding] = ()
+    checks: Target | None = None
+    findings: Sequence[Finding] = ()
     restarts: Mapping[str, int] = field(default_factory=dict)
     folders: Mapping[str, Path] = field(default_factory=dict)
+
+    def target(self) -> Target:
+        """Return a new view of this process for the health checks."""
+        return Target(
+            self.settings, self.store, self.queue, self.guess_lanes, clock=self.clock, bursts=self.bursts
+        )

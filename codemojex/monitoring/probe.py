@@ -30,6 +30,7 @@ class Probe(Generic[T]):
         result: the last result, or None if the last check failed.
         error: why the last check failed, or empty.
         good_at: the monotonic time of the last success, if any.
+        started_at: the monotonic time at which the last check began.
     """
 
     def __init__(
@@ -44,8 +45,13 @@ class Probe(Generic[T]):
         self._check = check
         self._explain = explain
         self._timeout_s = timeout_s
-        self._started_at = float("-inf")
+        self.started_at = float("-inf")
         self._task: asyncio.Task[None] | None = None
+
+    @property
+    def is_running(self) -> bool:
+        """Whether a check has not finished yet."""
+        return self._task is not None
 
     async def refresh(self) -> None:
         """Update ``result`` and ``error`` unless the last check began less than `CACHE_TTL_S` ago.
@@ -53,16 +59,16 @@ class Probe(Generic[T]):
         A check that takes longer than the timeout counts as failed.
         """
         if self._task is None:
-            if time.monotonic() - self._started_at < CACHE_TTL_S:
+            if time.monotonic() - self.started_at < CACHE_TTL_S:
                 return
-            self._started_at = time.monotonic()
+            self.started_at = time.monotonic()
             self._task = asyncio.create_task(self._run_check(), name="ops: probe")
-        task, deadline = self._task, self._started_at + (self._timeout_s or TIMEOUT_S)
+        task, deadline = self._task, self.started_at + (self._timeout_s or TIMEOUT_S)
         # Do not cancel a slow check: that would drop the driver's connection, and the next check would be no faster.
         await asyncio.wait([task], timeout=max(0.0, deadline - time.monotonic()))
         if not task.done():
             self.result = None
-            self.error = f"no response for {time.monotonic() - self._started_at:.0f} s"
+            self.error = f"no response for {time.monotonic() - self.started_at:.0f} s"
 
     async def close(self) -> None:
         """Cancel the running check."""

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING, Any
 
 from codemojex.monitoring.parts import Parts
 from codemojex.store.heartbeats import Role
-from codemojex.store.indexes import INDEX_ADVICE
 from emq.monitoring.display import format_age, format_count
 from emq.monitoring.stats import WorkerStats
 
@@ -107,13 +106,6 @@ def _webhook_readiness(webhook: Webhook, now: float) -> PartState:
     return PartState("updates", True, "webhook set", "", webhook.last_good_at)
 
 
-def server_readiness(name: str, error: str, good_at: float | None) -> PartState:
-    """Return a server's readiness. ``error`` is the error of its last check, if any."""
-    if error:
-        return PartState(name, False, "does not answer", error, good_at)
-    return PartState(name, True, "answers", "", good_at)
-
-
 def notifier_readiness(outage_s: float) -> PartState:
     """Return the notifier's readiness. ``outage_s`` is how long Telegram has not responded to a send."""
     if outage_s <= SILENCE_TIMEOUT_S:
@@ -131,38 +123,6 @@ def miniapp_readiness(streams: int, capacity: int) -> PartState:
         reason = f"{streams:,} event streams are open, which is the limit; new ones are refused"
         return PartState("miniapp", True, "full", reason)
     return PartState("miniapp", True, "serving")
-
-
-def database_readiness(server: PartState, missing_indexes: Mapping[str, bool]) -> PartState:
-    """Return the database's readiness, taking missing indexes into account.
-
-    Args:
-        server: the result of `server_readiness`.
-        missing_indexes: whether each missing index is unique. Some SQL statements fail if a unique index is missing.
-    """
-    if not server.ready or not missing_indexes:
-        return server
-    reason = f"indexes are missing: {', '.join(missing_indexes)}; {INDEX_ADVICE}"
-    return PartState(server.name, not any(missing_indexes.values()), "lacks indexes", reason, server.good_at)
-
-
-def queue_readiness(server: PartState, paused_queues: Sequence[str], failing_s: float) -> PartState:
-    """Return the queue's readiness, taking enqueue failures and pauses into account.
-
-    Args:
-        server: the result of `server_readiness`.
-        paused_queues: the names of paused guess queues.
-        failing_s: how long this process's enqueues have been failing, in seconds.
-    """
-    if not server.ready:
-        return server
-    if failing_s >= 1.0:
-        reason = f"enqueueing has failed for {failing_s:.0f} s; the guesses are stored and will be retried"
-        return PartState(server.name, False, "refuses", reason, server.good_at)
-    if paused_queues:
-        reason = f"scoring is paused; resume it with `codemojex queue resume {paused_queues[0]}`"
-        return PartState(server.name, True, "paused", reason, server.good_at)
-    return server
 
 
 def worker_readiness(shards: Sequence[WorkerStats], now: float) -> PartState:

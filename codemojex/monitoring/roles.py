@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from enum import StrEnum
 
@@ -43,12 +43,23 @@ _EXPLANATIONS = {
 
 @dataclass(frozen=True, slots=True)
 class RoleStatus:
-    """A role's state and recent processes at ``now``, which is the database's time."""
+    """A role's state and recent processes at ``now``, which is the database's time.
+
+    Attributes:
+        is_blocked: heartbeats could not be written, so a missing one does not mean that its process has ended.
+    """
 
     role: Role
     state: RoleState
     processes: Sequence[Heartbeat]
     now: datetime
+    is_blocked: bool = False
+
+    def while_blocked(self) -> RoleStatus:
+        """Return this status, given that heartbeats could not be written."""
+        return (
+            replace(self, state=RoleState.UNKNOWN, is_blocked=True) if self.state is RoleState.DOWN else self
+        )
 
     @property
     def failed(self) -> bool:
@@ -76,14 +87,18 @@ class RoleStatus:
     def state_of(self, process: Heartbeat) -> str:
         """Return a process's reported state, or "lost" if its heartbeats ended without a clean shutdown."""
         is_stopped = process.state == ProcessState.STOPPED
-        return process.state if is_stopped or process.is_live(self.now) else "lost"
+        if is_stopped or process.is_live(self.now):
+            return process.state
+        return "unknown" if self.is_blocked else "lost"
 
     @property
     def summary(self) -> str:
         """The state, its cause, the versions and the last heartbeat, on one line."""
         # Nothing shows whether a process that has just stopped will be back.
         parts = ["just stopped" if self.state is RoleState.RESTARTING else self.state.value]
-        if self.state in _EXPLANATIONS:
+        if self.is_blocked:
+            parts.append("heartbeats could not be written to the database")
+        elif self.state in _EXPLANATIONS:
             parts.append(_EXPLANATIONS[self.state])
         if self.state is RoleState.STALLED:
             parts.append(self.live[0].reason)

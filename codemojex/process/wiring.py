@@ -107,6 +107,7 @@ class App:
         self.notifier: Notifier | None = None
         self.sweeper: Sweeper | None = None
         self.watched = Parts(
+            settings,
             connections.store,
             connections.queue,
             self.guess_lanes,
@@ -171,8 +172,7 @@ class App:
 
     def monitor_part(self, alerter: Alerter | None) -> Part:
         """Return the part that runs the checks and sends alerts. Call this after building the roles' parts."""
-        monitor = Monitor(self.settings, self.watched, alerter)
-        self.watched.checks = monitor.checks
+        monitor = Monitor(self.watched, alerter)
         return Part("monitor", monitor.run, monitor.stop)
 
     def shared_parts(self) -> list[Part]:

@@ -196,6 +196,14 @@ def is_read_only(error: DBAPIError) -> bool:
     return getattr(error.orig, "sqlstate", None) == "25006"
 
 
+def may_only_read(error: BaseException | None) -> bool:
+    """Return whether a write failed because the account, the file or the server that the URL names is read-only."""
+    if not isinstance(error, DBAPIError) or primary_error_of(error):
+        return False
+    is_denied = getattr(error.orig, "sqlstate", None) == "42501"
+    return is_denied or is_read_only(error) or _primary_code(error.orig) == sqlite3.SQLITE_READONLY
+
+
 def is_standby_wait(error: BaseException | None) -> bool:
     """Return whether a commit gave up waiting for a synchronous standby."""
     return isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) == STANDBY_WAIT_STATE

@@ -156,6 +156,7 @@ class Store:
         listeners: called after each transaction that has recorded changes; see the `changes` module.
         last_standby_wait: the monotonic time and the error message of the last commit that gave up waiting for a
             synchronous standby.
+        last_conflict: the same for the last attempt that gave up waiting for a lock or another transaction.
     """
 
     def __init__(self, url: URL, connections: int = DEFAULT_POOL_SIZE) -> None:
@@ -163,6 +164,7 @@ class Store:
         self.counts = StoreCounts()
         self.listeners: list[changes.Listener] = []
         self.last_standby_wait: tuple[float, str] | None = None
+        self.last_conflict: tuple[float, str] | None = None
         self._is_sqlite = url.get_backend_name() == "sqlite"
         # This process's SQLite writers wait on this lock in arrival order. SQLite's file lock, which coordinates
         # separate processes, does not serve waiters in order.
@@ -267,6 +269,8 @@ class Store:
                 raise
             except TryAgain as conflict:
                 self.counts.repeated += 1
+                if isinstance(conflict.__cause__, DBAPIError):
+                    self.last_conflict = time.monotonic(), describe_outage(conflict.__cause__, self.url)
                 lock_timeouts += conflict.__cause__ is not None and is_locked(conflict.__cause__)
                 if not attempts_left or lock_timeouts == _MAX_LOCK_TIMEOUTS:
                     self.counts.down += 1

@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from enum import StrEnum
 from functools import cache
 
-from sqlalchemy import Connection, Executable, bindparam, select
+from sqlalchemy import Connection, Executable, bindparam, func, select
 
 from codemojex.store.clock import database_time
 from codemojex.store.schema import heartbeats
@@ -98,6 +98,19 @@ def _upsert_statement(dialect: str) -> Executable:
     changes = {name: insert.excluded[name] for name in ("state", "reason", "seen_at")}
     statement: Executable = insert.on_conflict_do_update(index_elements=["process_id", "role"], set_=changes)
     return statement
+
+
+def try_write(tx: Connection) -> None:
+    """Rewrite the overdue heartbeats unchanged. This fails for the same reasons as `record`."""
+    is_overdue = heartbeats.c.seen_at < database_time(tx) - HEARTBEAT_TIMEOUT
+    for _ in range(2):  # two changes that cancel out, because SQLite does not write a row that stays the same
+        tx.execute(heartbeats.update().where(is_overdue).values(pid=-heartbeats.c.pid))
+
+
+def have_ceased(tx: Connection) -> bool:
+    """Return whether there are heartbeats, but all processes have missed at least one."""
+    newest = tx.scalar(select(func.max(heartbeats.c.seen_at)))
+    return newest is not None and database_time(tx) - newest > HEARTBEAT_TIMEOUT / 2
 
 
 def read(tx: Connection) -> list[Heartbeat]:

@@ -17,6 +17,7 @@ from codemojex.cli.doctor import miniapp as miniapp_checks
 from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.cli.doctor.miniapp import check_miniapp, main_app_findings
 from codemojex.config.settings import Settings, read_settings
+from codemojex.monitoring.checks.target import Target
 from codemojex.store import heartbeats
 from codemojex.testing.game import Game
 from tests.monitoring.makers import heartbeat
@@ -39,10 +40,11 @@ class Proxy:
         self.url = ""
         self._game, self._http = game, http
 
-    async def check(self, fault: str = "", **changed: object) -> Finding:
+    async def check(self, fault: str = "", bot_is_running: bool = False, **changed: object) -> Finding:
         self.fault = fault
         [finding] = await check_miniapp(
-            self._game.app.settings.model_copy(update={"miniapp_url": self.url, **changed})
+            self._game.app.settings.model_copy(update={"miniapp_url": self.url, **changed}),
+            bot_is_running=bot_is_running,
         )
         return finding
 
@@ -129,8 +131,9 @@ async def test_a_rewritten_page_fails_the_check_only_if_its_scripts_cannot_run(p
 @pytest.mark.game(miniapp=True)
 async def test_unreachable_mini_app_fails_the_check_only_while_a_bot_is_running(proxy, game, unused_tcp_port):
     async def levels() -> set[Level]:
-        refused = await proxy.check(miniapp_url=f"http://127.0.0.1:{unused_tcp_port}/")
-        return {refused.level, (await proxy.check("502")).level}
+        is_running = await Target(game.app.settings, game.app.store).has_bot()
+        refused = await proxy.check("", is_running, miniapp_url=f"http://127.0.0.1:{unused_tcp_port}/")
+        return {refused.level, (await proxy.check("502", is_running)).level}
 
     assert await levels() == {Level.NOTE}
     await game.app.store.transact(

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import re
 from contextlib import aclosing
 
 import pytest
 from sqlalchemy import text
 
+from codemojex.config.settings import read_settings
 from codemojex.monitoring import probe
-from codemojex.monitoring.checks import standby
-from codemojex.monitoring.checks.standby import StandbyCheck, require_commits
+from codemojex.monitoring.checks import database
+from codemojex.monitoring.checks.target import Target
 from codemojex.store import deployment, postgres, revision
 from codemojex.store.engine import open_store
 from codemojex.store.errors import StoreDown, UncertainCommit
@@ -26,7 +28,7 @@ NAMES_THE_STANDBY = r"synchronous standby.*pg_stat_replication.*synchronous_stan
 @pytest.fixture(autouse=True)
 def short_waits(monkeypatch):
     monkeypatch.setattr(probe, "CACHE_TTL_S", 0)
-    monkeypatch.setattr(standby, "_MAX_COMMIT_S", 0.3)
+    monkeypatch.setattr(database, "_MAX_COMMIT_S", 0.3)
 
 
 @contextlib.asynccontextmanager
@@ -44,18 +46,23 @@ async def game_on(route, folder, *, connections=8):
 
 
 @contextlib.asynccontextmanager
-async def checking(store):
+async def checking(store, timeout_s=8):
     """Yield a function that runs one round of the monitor's check, and returns its error."""
-    standby_check = StandbyCheck(store)
+    target = Target(read_settings(_env_file=None), store)
+    commit = probe.Probe(lambda: database.try_commit(target), probe.explain_error, timeout_s)
 
     async def check():
-        await standby_check.refresh()
-        return standby_check.error
+        await commit.refresh()
+        return "".join(finding.seen for finding in database.judge_commit(target, commit))
 
     try:
         yield check
     finally:
-        await standby_check.close()
+        await commit.close()
+
+
+async def try_write(store):
+    await database.try_write(Target(read_settings(_env_file=None), store))
 
 
 def write(tx):
@@ -82,14 +89,11 @@ async def test_checks_and_commits_name_the_standby_until_it_returns(short_folder
         # This commit keeps its lock on the row that the checks use.
         waiting_write = asyncio.create_task(store.transact(write))
         await until(lambda: has_waiting_commit(pair))
-        with pytest.raises(StoreDown, match=NAMES_THE_STANDBY):
-            await require_commits(store)
-        assert "synchronous standby" in await check()
+        assert re.search(NAMES_THE_STANDBY, await check())
 
         pair.new.start()
         await waiting_write
         assert await check() == ""
-        await require_commits(store)
         query(pair.old, "DROP TABLE deployment")
         assert await check() == ""  # this outage has another cause
 
@@ -107,10 +111,9 @@ async def test_frozen_standby_is_found_while_nobody_plays_and_warnings_are_off(s
 
 
 async def test_standby_is_named_while_waiting_commits_fill_the_pool(short_folder, monkeypatch):
-    monkeypatch.setattr(standby, "_TIMEOUT_S", 0.1)
     async with (
         game_on(Route.TWO_HOSTS, short_folder, connections=1) as (pair, store),
-        checking(store) as check,
+        checking(store, 0.1) as check,
     ):
         pair.new.freeze()
         with pytest.raises(UncertainCommit):
@@ -119,7 +122,7 @@ async def test_standby_is_named_while_waiting_commits_fill_the_pool(short_folder
         await until(lambda: has_waiting_commit(pair))
 
         assert "synchronous standby" in await check()
-        monkeypatch.setattr(standby, "_EVIDENCE_EXPIRY_S", 0)
+        monkeypatch.setattr(database, "_EVIDENCE_EXPIRY_S", 0)
         assert await check() == ""
 
         pair.new.thaw()
@@ -149,18 +152,17 @@ async def test_standby_is_blamed_while_waiting_commits_fill_the_pooler(short_fol
 
 
 async def test_wait_that_ends_in_time_is_no_problem(short_folder, monkeypatch):
-    monkeypatch.setattr(standby, "_MAX_COMMIT_S", 3_600)
-    monkeypatch.setattr(standby, "_TIMEOUT_S", 3_600)
+    monkeypatch.setattr(database, "_MAX_COMMIT_S", 3_600)
     async with (
         game_on(Route.TWO_HOSTS, short_folder) as (pair, store),
-        checking(store) as check,
+        checking(store, 3_600) as check,
     ):
         pair.new.freeze()
-        checks = asyncio.gather(check(), require_commits(store))
-        await until(lambda: len(has_waiting_commit(pair)) == 2)
+        checks = asyncio.create_task(check())
+        await until(lambda: has_waiting_commit(pair))
         pair.new.thaw()
 
-        assert await checks == ["", None]
+        assert await checks == ""
 
 
 async def test_wait_that_an_operator_cancels_is_not_a_confirmed_commit(short_folder):
@@ -213,8 +215,8 @@ async def test_doctors_check_accepts_a_read_only_account_but_not_a_missing_prima
         await until(lambda: query(pair.new, "SELECT 1 FROM pg_roles WHERE rolname = 'game'"))
         for url in (pair.url.replace("postgres@", "reader@"), str(pair.new.url)):
             async with aclosing(open_store(url)) as reader:
-                await require_commits(reader)
+                await try_write(reader)
         pair.old.stop()
 
         with pytest.raises(StoreDown, match="promote a standby"):
-            await require_commits(store)
+            await try_write(store)

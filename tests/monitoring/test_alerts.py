@@ -124,18 +124,20 @@ def _miniapp_error(reason: str) -> Trigger:
 _CHECKS = ("disk", "backups", "webhook", "mini app", "certificate")
 
 
-def _checks(failing: str = "") -> SimpleNamespace:
-    """Return the results of the checks, of which one may fail."""
-    findings = [Finding(name, Level.FAILED if name == failing else Level.OK, "") for name in _CHECKS]
+def _target() -> SimpleNamespace:
     now, day = datetime.now(UTC), timedelta(days=1)
-    return SimpleNamespace(findings=findings, last_backup_at=now - day, certificate_expires_at=now + day)
+    public = SimpleNamespace(certificate=SimpleNamespace(expires_at=now + day))
+    return SimpleNamespace(last_backup_at=now - day, public=public)
 
 
 _OUTCOME_CHECKS = (DIVERTED_UPDATES, FAILED_UPDATES, UNSCORED_GUESSES, MISSING_REPLIES, FAILED_APP_REQUESTS)
 
 
-def _outcomes(failing: str = "") -> list[Finding]:
-    return [Finding(name, Level.FAILED if name == failing else Level.OK, "") for name in _OUTCOME_CHECKS]
+def _findings(failing: str = "") -> list[Finding]:
+    """Return the results of the checks, of which one may fail."""
+    return [
+        Finding(name, Level.FAILED if name == failing else Level.OK, "") for name in _CHECKS + _OUTCOME_CHECKS
+    ]
 
 
 ALERT_TRIGGERS: dict[str, Trigger] = {
@@ -145,12 +147,12 @@ ALERT_TRIGGERS: dict[str, Trigger] = {
     "DatabaseAway": _set("store", partial(open_store, MISSING_DATABASE_URL)),
     "QueueAway": _set("bursts._failing_since", lambda: {0: time.monotonic() - 9}),
     "DiskFull": _fill_disk,
-    "DiskLow": _set("checks", _checks("disk")),
-    "BackupsFailing": _set("checks", _checks("backups")),
-    "WebhookFailing": _set("checks", _checks("webhook")),
-    "MiniAppUnreachable": _set("checks", _checks("mini app")),
-    "PlayersUnserved": _set("outcomes", _outcomes(MISSING_REPLIES)),
-    "CertificateExpiring": _set("checks", _checks("certificate")),
+    "DiskLow": _set("findings", _findings("disk")),
+    "BackupsFailing": _set("findings", _findings("backups")),
+    "WebhookFailing": _set("findings", _findings("webhook")),
+    "MiniAppUnreachable": _set("findings", _findings("mini app")),
+    "PlayersUnserved": _set("findings", _findings(MISSING_REPLIES)),
+    "CertificateExpiring": _set("findings", _findings("certificate")),
     "MiniAppFailing": _miniapp_error("internal_error"),
     "MiniAppFull": _set("miniapp.services.hub.capacity", 1),
     "MessagesLate": lambda scene: scene.parts.bot.intake.message_age.add(40, times=50),
@@ -213,7 +215,7 @@ _NO_JOBS = Counts(0, 0, 0, 0)
 METRIC_TRIGGERS: dict[tuple[str, ...], Trigger] = {
     ("codemojex_burst_held",): _set("bursts.held", lambda: lambda: 1),
     ("codemojex_chats_waiting",): _set("outbound.notifier.waiting", lambda: lambda: 1),
-    **{("codemojex_check_failing", name): _set("outcomes", _outcomes(name)) for name in _OUTCOME_CHECKS},
+    **{("codemojex_check_failing", name): _set("findings", _findings(name)) for name in _OUTCOME_CHECKS},
     ("codemojex_database_repeats_total",): _set("store.counts.repeated", 1),
     ("codemojex_games_settled_total",): _set("worker.counts.settled", 1),
     ("codemojex_guesses_enqueued_total", "duplicate"): _set("bursts.counts.duplicate", 1),
@@ -309,7 +311,7 @@ async def test_every_alert_fires_on_its_failure_and_every_metric_can_be_nonzero(
         async with running_game(Setup(miniapp=True, settings={"sweep_seconds": NEVER_S}), servers) as game:
             # No alert fires during normal play.
             game.app.watched.restarts = {"notifier": 0}
-            game.app.watched.checks, game.app.watched.outcomes = _checks(), _outcomes()
+            game.app.watched.checks, game.app.watched.findings = _target(), _findings()
             game.app.watched.bot.record.pending = 0  # the first check may not have finished yet
             await (await game.person("Bo")).open_app()
             game.app.watched.miniapp.stats.responses["static", 200] += 1  # `open_app` loads no files

@@ -17,8 +17,10 @@ from aiohttp import web
 from aiohttp.test_utils import RawTestServer
 
 import codemojex
-from codemojex.cli.doctor.machine import check_files, open_file_findings
+from codemojex.cli.doctor.checks import run_checks
+from codemojex.cli.doctor.support import open_file_findings
 from codemojex.config.settings import Settings, read_settings
+from codemojex.monitoring.checks.bot_findings import PUBLIC_CHECKS
 from codemojex.monitoring.checks.files import backup_finding, disk_findings
 from codemojex.monitoring.checks.https import Certificate, fetch_certificate
 from codemojex.monitoring.checks.public import PublicChecks
@@ -40,7 +42,7 @@ def settings(**given: Any) -> Settings:
 
 
 async def run(checks: PublicChecks, *, bot_is_running: bool = True) -> dict[str, Finding]:
-    return {finding.what: finding for finding in await checks.run(bot_is_running=bot_is_running)}
+    return {name: await checks.check(name, bot_is_running=bot_is_running) for name in PUBLIC_CHECKS}
 
 
 @pytest.mark.parametrize(
@@ -185,7 +187,7 @@ def test_a_failed_backup_is_a_warning_with_its_reason(folder):
 
 
 async def test_doctor_only_notes_that_backups_are_off(tmp_path):
-    findings = await check_files(settings(codemojex_home=tmp_path, backup_dir="off"))
+    findings = await run_checks(settings(telegram_token=None, codemojex_home=tmp_path, backup_dir="off"))
     findings = {finding.what: finding for finding in findings}
     assert (findings["backups"].level, "BACKUP_DIR" in findings["backups"].cure) == (Level.NOTE, True)
 

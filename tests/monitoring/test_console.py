@@ -49,7 +49,7 @@ async def test_console_shows_pending_work_traces_a_guess_and_runs_operator_actio
         health, games, guesses = [await get(site, path) for path in ("health", "games", "guesses")]
         one_game, trace = await get(site, "games", id=number), await get(site, "guesses", id=scored.id)
 
-        assert "A guess has waited for its score" in health.body
+        assert "a guess has waited for its score" in health.body
         assert "codemojex maintenance off" in health.body
         assert "ValueError" in health.body
         assert f'href="/games?id={number}"' in games.body

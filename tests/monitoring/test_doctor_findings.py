@@ -67,7 +67,7 @@ async def test_every_doctor_finding_is_covered(
     env = tmp_path / ".env"
     env.write_text("GUES_QUEUE=x\n")
     env.chmod(0o644)
-    fresh = await _run_doctor(codemojex_home=tmp_path)
+    fresh = await _run_doctor(codemojex_home=tmp_path, backup_dir="off")
     assert [len(fresh[what]) for what in (".env", "database", "queue", "telegram")] == [2, 1, 1, 1]
 
     # No queue server is installed, and Telegram does not respond.

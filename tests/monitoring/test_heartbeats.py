@@ -10,6 +10,7 @@ from datetime import UTC, datetime
 import pytest
 
 import emq
+from codemojex.monitoring.checks.progress import role_finding
 from codemojex.monitoring.health import Health
 from codemojex.monitoring.health_panel import processes, render_banners
 from codemojex.monitoring.heartbeat import HeartbeatWriter
@@ -124,9 +125,9 @@ async def test_writer_survives_an_outage_and_records_changes_without_secrets(sto
 
 
 @on_sqlite
-async def test_the_banner_is_green_only_while_players_are_served(store, database_url, valkey_url, queue):
+async def test_the_banner_is_amber_while_something_needs_attention(store, database_url, valkey_url, queue):
     def styles(health: Health, queues: History, *failed: PoisonedUpdate) -> list[str]:
-        return re.findall(r'class="([^"]+)"', "".join(render_banners(health, queues, failed)))
+        return re.findall(r'class="([^"]+)"', "".join(render_banners(health, queues, failed, ())))
 
     new = await store.read(Health.read)
     await states_after(store, *map(heartbeat, Role))
@@ -137,8 +138,6 @@ async def test_the_banner_is_green_only_while_players_are_served(store, database
         assert styles(new, queues) == ["note"]
         assert styles(replace(healthy, maintenance_at=healthy.now), queues) == ["note"]
         assert styles(healthy, queues, PoisonedUpdate(1, None, healthy.now, "ValueError")) == ["note"]
-        assert styles(replace(healthy, missing_indexes={"ix": True}), queues) == ["note bad"]
-        assert styles(healthy, History(None, [queue])) == ["note bad"]
 
         await conn.queue(queue).admin.pause()
         await queues.sample_all()
@@ -150,6 +149,9 @@ async def test_the_console_escapes_what_a_process_reports(store, database_url):
     await states_after(store, replace(heartbeat("bot", "stalled"), host="<script>", reason="`<script>`"))
     health = await store.read(Health.read)
 
-    for html in (render_banners(health, History(None), ())[0], processes(health.roles)):
+    for html in (
+        render_banners(health, History(None), (), [role_finding(health.roles[0])])[0],
+        processes(health.roles),
+    ):
         assert "&lt;script&gt;" in html
         assert "<script>" not in html

@@ -23,7 +23,7 @@ pytestmark = pytest.mark.slow
 
 
 async def warnings(store) -> list[str]:
-    banners = render_banners(await store.read(Health.read), History(None), ())
+    banners = render_banners(await store.read(Health.read), History(None), (), ())
     return [each for each in banners if 'class="note"' in each]
 
 

@@ -9,6 +9,8 @@ import pytest
 from sqlalchemy import make_url, text
 
 import emq
+from codemojex.config.settings import read_settings
+from codemojex.monitoring.checks.target import Target
 from codemojex.monitoring.prober import Prober
 from codemojex.store.engine import open_store
 from tests.play.makers import T0
@@ -17,14 +19,10 @@ from tests.support.databases import own_postgres_url, postgres_url  # noqa: F401
 pytestmark = pytest.mark.matrix
 
 
-def make_prober(store: Any) -> Prober:
-    return Prober(SimpleNamespace(store=store, clock=lambda: T0))  # type: ignore[arg-type]
-
-
 async def database_state(store: Any) -> Any:
-    prober = make_prober(store)
-    await prober._database.refresh()
-    return prober._database_state()
+    target = Target(read_settings(_env_file=None), store, clock=lambda: T0)
+    parts = SimpleNamespace(target=lambda: target, bot=None, outbound=None, miniapp=None, worker=None)
+    return (await Prober(parts).states())[0]  # type: ignore[arg-type]
 
 
 @pytest.mark.parametrize("writes", [True, False])

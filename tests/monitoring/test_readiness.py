@@ -13,18 +13,15 @@ from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.monitoring import readiness
 from codemojex.monitoring.readiness import (
     PartState,
-    database_readiness,
     intake_readiness,
     notifier_readiness,
-    queue_readiness,
-    server_readiness,
     worker_readiness,
 )
 from emq.monitoring.stats import WorkerStats
 from tests.monitoring.coverage import run_all
 
 NOW = 1_000.0
-HEALTHY = server_readiness("queue", "", NOW - 1)
+HEALTHY = PartState("queue", True, "answers", "", NOW - 1)
 
 
 def poller(last_good_at: float | None, trouble: str = "", *, standby: bool = False) -> Poller:
@@ -94,20 +91,6 @@ def test_a_worker_is_ready_while_its_claims_are_answered(stats, ready, state):
     assert bool(found.reason) is not ready
 
 
-def test_queue_is_not_ready_while_enqueues_fail_but_is_ready_when_paused():
-    refuses = queue_readiness(HEALTHY, [], 4.2)
-    assert (refuses.ready, refuses.state) == (False, "refuses")
-    assert "4 s" in refuses.reason
-
-    paused = queue_readiness(HEALTHY, ["cm"], 0.0)
-    assert (paused.ready, paused.state) == (True, "paused")
-    assert "codemojex queue resume cm" in paused.reason
-
-    unavailable = server_readiness("queue", "connection refused", None)
-    assert queue_readiness(unavailable, ["cm"], 9.0) == unavailable
-    assert queue_readiness(HEALTHY, [], 0.0) == HEALTHY
-
-
 def test_notifier_is_not_ready_after_a_minute_of_failed_sends():
     assert (
         notifier_readiness(0.0).ready,
@@ -117,18 +100,9 @@ def test_notifier_is_not_ready_after_a_minute_of_failed_sends():
     assert "61 s" in notifier_readiness(61.0).reason
 
 
-def test_database_is_not_ready_only_if_a_missing_index_is_unique():
-    slow = database_readiness(HEALTHY, {"ix_a": False})
-    assert (slow.ready, slow.state) == (True, "lacks indexes")
-    broken = database_readiness(HEALTHY, {"ix_a": False, "uq_b": True})
-    assert not broken.ready
-    assert "ix_a, uq_b; run `codemojex db upgrade`" in broken.reason
-    assert database_readiness(HEALTHY, {}) == HEALTHY
-
-
 def test_as_dict_includes_the_time_of_the_last_success():
-    good = server_readiness("database", "", NOW - 1.5).as_dict(NOW)
-    never = server_readiness("database", "away", None).as_dict(NOW)
+    good = PartState("database", True, "answers", "", NOW - 1.5).as_dict(NOW)
+    never = PartState("database", False, "does not answer", "away").as_dict(NOW)
 
     assert good["last_good_s"] == 1.5
     assert good["last_good_at"].endswith("+00:00")
@@ -139,7 +113,7 @@ def test_as_dict_includes_the_time_of_the_last_success():
         "last_good_at": None,
         "last_good_s": None,
     }
-    assert not readiness.ready([HEALTHY, server_readiness("database", "away", None)])
+    assert not readiness.ready([HEALTHY, PartState("database", False, "does not answer", "away")])
     assert readiness.ready([HEALTHY])
 
 

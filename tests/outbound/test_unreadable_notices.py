@@ -7,8 +7,7 @@ import pytest
 from sqlalchemy import update
 
 import emq
-from codemojex.cli.doctor.roles import check_roles
-from codemojex.config.settings import Settings
+from codemojex.cli.doctor.roles import process_notes
 from codemojex.outbound import next_message
 from codemojex.play.outbox import cards, outbox, unreadable
 from codemojex.play.outbox.new_notice import NewNotice
@@ -198,9 +197,9 @@ async def test_last_upgraded_process_restores_its_notices_on_shutdown(harness):
     assert (row.kind, row.unreadable_by) == ("text", 0)
 
 
-async def test_doctor_notes_mixed_versions_and_skipped_notices(harness, database_url):
+async def test_doctor_notes_mixed_versions_and_skipped_notices(harness):
     async def notes():
-        findings, _ = await check_roles(Settings(database_url=database_url))
+        findings = await harness.store.read(process_notes)
         return {
             each.what: (each.level, each.seen) for each in findings if each.what in ("versions", "messages")
         }

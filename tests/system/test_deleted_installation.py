@@ -23,12 +23,13 @@ from tests.system.deployment import GUESSES, TOKEN, all_delivered, on_sqlite
 
 # Runs `codemojex` with checks that take seconds instead of minutes.
 MAIN = """
+from dataclasses import replace
 from datetime import timedelta
 from codemojex.monitoring import monitor
-from codemojex.monitoring.alerts import ledger
-from codemojex.monitoring.checks import progress
+from codemojex.monitoring.checks import progress, table
 monitor.INTERVAL_S = monitor.HEALTHY_INTERVAL_S = 0.5
-ledger._CONFIRM_S_BY_CHECK["guesses"], progress._OVERDUE_AFTER = 0, timedelta(seconds=1)
+table.CHECKS["guesses"] = replace(table.CHECKS["guesses"], alert_after_s=0)
+progress._OVERDUE_AFTER = timedelta(seconds=1)
 from codemojex.__main__ import main
 main()
 """

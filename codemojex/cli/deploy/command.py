@@ -144,7 +144,7 @@ def _apply(machine: Machine, plan: Plan) -> list[Finding]:
     from codemojex.cli.deploy import report
     from codemojex.cli.deploy.install import Installation
     from codemojex.cli.doctor.checks import run_checks
-    from codemojex.cli.doctor.roles import check_roles
+    from codemojex.monitoring.checks.table import DEPLOY
     from codemojex.store.errors import StoreError
 
     installation = Installation(machine, plan)
@@ -155,10 +155,7 @@ def _apply(machine: Machine, plan: Plan) -> list[Finding]:
         installation.install()
         if plan.switch.is_rollback:  # this build's checks need its own schema
             return []
-        return (
-            runtime.run(lambda: run_checks(plan.settings))
-            + runtime.run(lambda: check_roles(plan.settings))[0]
-        )
+        return runtime.run(lambda: run_checks(plan.settings, DEPLOY))
     except BaseException as error:
         outcome = report.describe_failure(
             plan, installation.roll_back(), has_started=installation.has_started

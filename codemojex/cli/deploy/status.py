@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Any
 
 from codemojex.cli.deploy import machine
 from codemojex.cli.deploy.machine import UnitState
 from codemojex.cli.deploy.service import find_service
-from codemojex.cli.doctor import roles
 from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.errors import CommandError
 from codemojex.config.settings import Settings
@@ -23,13 +21,12 @@ _EXPLANATIONS = {
 }
 
 
-async def check_processes(settings: Settings, *, has_database: bool) -> tuple[list[Finding], dict[str, Any]]:
-    """Return the findings about the service and the roles, and the `roles` object of `--json`."""
-    findings, statuses = await roles.check_roles(settings) if has_database else ([], {})
+def add_service(settings: Settings, findings: list[Finding]) -> list[Finding]:
+    """Add the state of the service to the findings about the roles, and adapt their fixes to it."""
     is_bot_running = any(each.what == Role.BOT and each.level is Level.OK for each in findings)
     this_machine = machine.Machine(None)
     if (service := find_service(this_machine, settings)) is None:
-        return findings, statuses
+        return findings
     fix = f"read `sudo journalctl -eu {service}`, then run `sudo systemctl restart {service}`"
     try:
         finding = _service_finding(service, this_machine.state_of(service, as_root=False), fix)
@@ -37,7 +34,7 @@ async def check_processes(settings: Settings, *, has_database: bool) -> tuple[li
         finding = Finding("service", Level.NOTE, f"the state of {service}.service is unknown: {error}")
     if is_bot_running and finding.level is Level.FAILED:  # for example in a terminal, or on another machine
         finding = replace(finding, level=Level.NOTE)
-    return [finding, *(_with_service_fix(each, finding, fix) for each in findings)], statuses
+    return [finding, *(_with_service_fix(each, finding, fix) for each in findings)]
 
 
 def _with_service_fix(finding: Finding, service: Finding, fix: str) -> Finding:

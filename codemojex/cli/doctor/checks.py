@@ -1,13 +1,13 @@
-"""Run `codemojex doctor`: check the installation and suggest a fix for each problem."""
+"""Run `codemojex doctor`: the table of health checks, and the checks of the installation, which only commands need."""
 
 from __future__ import annotations
 
+import contextlib
 import os
 import shlex
 import stat
-from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from collections.abc import AsyncIterator, Callable, Sequence
 from datetime import UTC, datetime
-from functools import partial
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -18,8 +18,8 @@ import emq
 from codemojex.cli.doctor.daily import ending_findings
 from codemojex.cli.doctor.distance import distance_finding, measure_round_trip_ms
 from codemojex.cli.doctor.findings import Finding, Level, blame_full_disk
-from codemojex.cli.doctor.machine import check_files, check_public_addresses
 from codemojex.cli.doctor.miniapp import check_miniapp, main_app_findings
+from codemojex.cli.doctor.roles import process_notes
 from codemojex.cli.doctor.storage import LOST_DATA, check_data, check_right_database
 from codemojex.cli.doctor.support import check_queue_version, check_support
 from codemojex.cli.doctor.system import system_finding
@@ -34,87 +34,118 @@ from codemojex.config.settings import (
 )
 from codemojex.game.calendar import local_day
 from codemojex.monitoring.alerts.chat import check_chat
-from codemojex.monitoring.checks.outcomes import check_outcomes
-from codemojex.monitoring.checks.standby import require_commits
-from codemojex.monitoring.queues import read_status, work_findings
+from codemojex.monitoring.checks.checker import Checker
+from codemojex.monitoring.checks.public import PublicChecks
+from codemojex.monitoring.checks.sources import Needs
+from codemojex.monitoring.checks.table import CHECKS, DOCTOR, PREFLIGHT, Consumer
+from codemojex.monitoring.checks.target import Target
+from codemojex.monitoring.findings import OFF
+from codemojex.monitoring.roles import RoleStatus
 from codemojex.net.bot_api import describe_error
 from codemojex.process import connections
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.store import deployment, indexes, revision
-from codemojex.store.clock import SharedClock
+from codemojex.store import deployment, revision
 from codemojex.store.engine import DEFAULT_POOL_SIZE
 from codemojex.store.errors import StoreError
 from codemojex.store.integrity import read_every_table
 from emq.embedded.programs import find_programs
 
-Check = Callable[[Settings], Awaitable[list[Finding]]]
+RoleAnnotator = Callable[[list[Finding], Sequence[RoleStatus]], list[Finding]]
 
+_TIMEOUT_S = 60.0
 _MAX_LISTED_PLAYERS = 5
 _WEBHOOK_PORTS = {443, 80, 88, 8443}  # the webhook ports that the Bot API supports
 
 
-async def run_checks(settings: Settings) -> list[Finding]:
-    """Return the findings of every check that does not need the game to be running."""
-    return blame_full_disk([system_finding(), *[finding async for finding in examine(settings)]])
+async def run_checks(settings: Settings, consumer: Consumer = PREFLIGHT) -> list[Finding]:
+    """Return all findings; by default, those that do not need the game to be running."""
+    return blame_full_disk([system_finding(), *[finding async for finding in examine(settings, consumer)]])
 
 
 async def examine(
-    settings: Settings, check_processes: Check | None = None, *, full: bool = False
+    settings: Settings,
+    consumer: Consumer = PREFLIGHT,
+    annotate_roles: RoleAnnotator = lambda findings, _: findings,
+    *,
+    full: bool = False,
 ) -> AsyncIterator[Finding]:
     """Yield each finding as soon as it is known, starting with those that explain an outage.
 
     A failure does not stop the other checks.
 
     Args:
-        check_processes: reports on the running processes. Without it, problems of running work are left out too.
+        annotate_roles: receives the findings from the database and the roles, and returns the findings to report.
         full: read the whole database, instead of reporting the latest daily check. No other work grows with the data.
     """
-    findings: list[Finding] = []
-    checks: list[Check | None] = [
-        check_support,
-        _check_env_file,
-        check_files,
-        partial(_check_database, commits=check_processes is not None),
-        check_processes,
-        partial(_check_queues, earlier=findings if check_processes else None),
-        _check_telegram,
-        partial(check_miniapp, is_preflight=check_processes is None),
-        check_public_addresses,
-        partial(check_data, full=full),
-        _check_daily_date,
-    ]
-    for check in filter(None, checks):
-        for finding in await check(settings):
-            findings.append(finding)
-            yield finding
+    checker = Checker(consumer, target := Target(settings), _TIMEOUT_S)
+
+    async def run(needs: Needs, details: Sequence[Finding] = (), *, is_open: bool = True) -> list[Finding]:
+        return _combine(details, await checker.run(needs) if is_open else [], full=full)
+
+    async def steps(stack: contextlib.AsyncExitStack) -> AsyncIterator[list[Finding]]:
+        yield await check_support(settings) + await _check_env_file(settings)
+        yield await run(Needs.FILES)
+        details = await _open_database(stack, target, has_processes=consumer is not PREFLIGHT)
+        yield annotate_roles(await run(Needs.DATABASE, details, is_open=bool(target.store)), target.roles)
+        async with contextlib.AsyncExitStack() as queue_stack:  # an embedded server runs only this long
+            details = await _open_queue(queue_stack, target)
+            findings = await run(Needs.QUEUE, details, is_open=bool(target.queue))
+            findings += await run(Needs.DATABASE | Needs.QUEUE, is_open=bool(target.store))
+        yield findings
+        yield await _check_telegram(settings)
+        yield await check_miniapp(
+            settings, is_preflight=consumer is not DOCTOR, bot_is_running=await target.has_bot()
+        )
+        own_settings = await connections.with_own_folder(settings, webhook=True, create=False)
+        target.public = PublicChecks(own_settings, target.store)
+        yield await run(Needs.NETWORK)
+        yield await check_data(settings, target.store, full=full) if target.store else []
+        yield await _check_daily_date(settings)
+
+    async with contextlib.AsyncExitStack() as stack, contextlib.aclosing(checker):
+        async for findings in steps(stack):
+            for finding in findings:
+                yield finding
 
 
-async def _check_database(settings: Settings, *, commits: bool = False) -> list[Finding]:
+def _combine(details: Sequence[Finding], checks: list[Finding], *, full: bool) -> list[Finding]:
+    """Merge the table's findings into a server's details, and leave out those that would tell the reader nothing."""
+    failures = {each.what: each for each in checks if each.level is Level.FAILED}
+    findings = [failures.get(each.what, each) if each.level is Level.OK else each for each in details]
+    for each in checks:
+        is_silent = each.level is Level.OK and (CHECKS[each.what].is_quiet or each.seen == OFF)
+        is_repeated = each.what in ("database", "queue", *(("integrity", "audit") if full else ()))
+        if (each.what, each.seen) == ("backups", OFF):
+            findings.append(Finding("backups", Level.NOTE, OFF, "remove BACKUP_DIR=off for daily backups"))
+        elif not (is_silent or is_repeated):
+            findings.append(each)
+    return findings
+
+
+async def _open_database(
+    stack: contextlib.AsyncExitStack, target: Target, *, has_processes: bool
+) -> list[Finding]:
+    """Open the database for the checks, and report its details or the reason why it cannot be opened."""
+    settings = target.settings
     doubts = await check_right_database(settings)
     try:
-        async with connections.open_database(settings) as store:
-            await store.read(read_every_table)
-            schema = await revision.current(store)
-            missing_indexes = await store.read(indexes.missing_indexes)
-            owner = await store.read(deployment.known_owner)
-            maintenance_at = await store.read(deployment.maintenance_at)
-            free_connections = await store.read(deployment.free_connections)
-            round_trip_ms = await store.read(measure_round_trip_ms)
-            endings = await store.read(ending_findings)
-            if commits:
-                await require_commits(store)
+        store = await stack.enter_async_context(connections.open_database(settings))
+        await store.read(read_every_table)
+        schema = await revision.current(store)
+        owner = await store.read(deployment.known_owner)
+        maintenance_at = await store.read(deployment.maintenance_at)
+        free_connections = await store.read(deployment.free_connections)
+        round_trip_ms = await store.read(measure_round_trip_ms)
+        notes = await store.read(ending_findings) + (await store.read(process_notes) if has_processes else [])
     except StoreError as error:
         reason = next((each.seen for each in doubts if each.what == LOST_DATA), str(error))
         return [
             Finding("database", Level.FAILED, reason),
             *(each for each in doubts if each.what != LOST_DATA),
         ]
-    findings = [Finding("database", Level.OK, f"{store.name}, schema {schema}"), *doubts, *endings]
-    if missing_indexes:
-        findings.append(
-            Finding("indexes", Level.FAILED, f"missing: {', '.join(missing_indexes)}", indexes.INDEX_ADVICE)
-        )
+    target.store = store
+    findings = [Finding("database", Level.OK, f"{store.name}, schema {schema}"), *doubts, *notes]
     if maintenance_at is not None:
         detail = f"on since {maintenance_at:%Y-%m-%d %H:%M} UTC; incoming messages are held"
         findings.append(
@@ -149,8 +180,9 @@ def connections_finding(free_connections: int) -> Finding:
     return Finding("connections", Level.NOTE, detail, fix)
 
 
-async def _check_queues(settings: Settings, earlier: Sequence[Finding] | None) -> list[Finding]:
-    settings = await connections.with_own_folder(settings, create=False)
+async def _open_queue(stack: contextlib.AsyncExitStack, target: Target) -> list[Finding]:
+    """Like `_open_database`, for the queue server."""
+    settings = await connections.with_own_folder(target.settings, create=False)
     if settings.redis_url is None and not (settings.home / "queue").exists():
         try:
             program = find_programs(None)[0]
@@ -158,36 +190,23 @@ async def _check_queues(settings: Settings, earlier: Sequence[Finding] | None) -
             return [Finding("queue", Level.FAILED, str(error))]
         return [Finding("queue", Level.OK, f"embedded, not started yet: {program.path}")]
     try:
-        async with connections.open_queue_server(settings) as (conn, server):
-            findings = [await check_queue_version(conn, embedded=server is not None)]
-            if findings[0].level is Level.FAILED:
-                return findings
-            await connections.check_queue_commands(conn, settings)
-            try:
-                await QueueOwners(conn, settings).check(await connections.load_claimant(settings))
-            except ForeignQueue as error:
-                return [*findings, Finding("queue owner", Level.FAILED, error.cause, error.fix)]
-            lanes = await GuessLanes.of(conn, settings)
-            others = map(conn.queue, (settings.notify_queue, settings.coach_queue))
-            findings += [await _queue_finding(queue) for queue in (*lanes.queues, *others)]
-            if earlier is not None:
-                work = work_findings(await read_status(conn, settings), settings, earlier)
-                findings += [finding for finding in work if finding.is_problem]
-                findings += await _check_outcomes(settings, lanes)
-            findings += await _check_paused_players(lanes)
-            findings += await _check_eviction_policy(conn)
+        conn, server = await stack.enter_async_context(connections.open_queue_server(settings))
+        findings = [await check_queue_version(conn, embedded=server is not None)]
+        if findings[0].level is Level.FAILED:
             return findings
+        await connections.check_queue_commands(conn, settings)
+        try:
+            await QueueOwners(conn, settings).check(await connections.load_claimant(settings))
+        except ForeignQueue as error:
+            return [*findings, Finding("queue owner", Level.FAILED, error.cause, error.fix)]
+        lanes = await GuessLanes.of(conn, settings)
+        others = map(conn.queue, (settings.notify_queue, settings.coach_queue))
+        findings += [await _queue_finding(queue) for queue in (*lanes.queues, *others)]
+        findings += await _check_paused_players(lanes) + await _check_eviction_policy(conn)
     except (BadSettings, emq.EmqError) as error:
         return [Finding("queue", Level.FAILED, str(error))]
-
-
-async def _check_outcomes(settings: Settings, lanes: GuessLanes) -> list[Finding]:
-    try:
-        async with connections.open_database(settings) as store:
-            findings = await check_outcomes(store, lanes, (await SharedClock.of(store))())
-    except StoreError:
-        return []  # the database check reports the error
-    return [finding for finding in findings if finding.level is not Level.OK]
+    target.queue, target.lanes = conn, lanes
+    return findings
 
 
 async def _queue_finding(queue: emq.Queue) -> Finding:

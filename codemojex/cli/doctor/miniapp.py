@@ -9,7 +9,6 @@ from datetime import timedelta
 import aiohttp
 
 from codemojex.cli.doctor.findings import Finding, Level
-from codemojex.cli.doctor.roles import is_bot_running
 from codemojex.config.settings import Settings
 from codemojex.monitoring.checks import https
 
@@ -44,7 +43,9 @@ def main_app_findings(settings: Settings, is_registered: bool | None) -> list[Fi
     ]
 
 
-async def check_miniapp(settings: Settings, *, is_preflight: bool = False) -> list[Finding]:
+async def check_miniapp(
+    settings: Settings, *, is_preflight: bool = False, bot_is_running: bool = False
+) -> list[Finding]:
     """Open the app as a player would: load the page, a script and then an event stream.
 
     Args:
@@ -67,21 +68,21 @@ async def check_miniapp(settings: Settings, *, is_preflight: bool = False) -> li
             )
         ]
     async with https.open_session() as http:
-        problem = await _check_page(http, url, settings, is_preflight) or await _check_stream(
+        problem = await _check_page(http, url, settings, is_preflight, bot_is_running) or await _check_stream(
             http, url, settings
         )
     return [problem or Finding(_CHECK_NAME, Level.OK, f"served at {url}")]
 
 
 async def _check_page(
-    http: aiohttp.ClientSession, url: str, settings: Settings, is_preflight: bool
+    http: aiohttp.ClientSession, url: str, settings: Settings, is_preflight: bool, bot_is_running: bool
 ) -> Finding | None:
     from codemojex.monitoring.checks.miniapp import request_app  # loads the Mini App
 
     failure = await request_app(http, url, settings, only_page=is_preflight)
     if failure is None:
         return None
-    if failure.needs_bot and not await is_bot_running(settings):
+    if failure.needs_bot and not bot_is_running:
         fix = "start the bot, then run this check again"
         return Finding(_CHECK_NAME, Level.NOTE, f"{failure.detail}; no bot is running", fix)
     return Finding(_CHECK_NAME, Level.FAILED, failure.detail, failure.fix)

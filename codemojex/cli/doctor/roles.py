@@ -4,53 +4,31 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 from typing import Any
+
+from sqlalchemy import Connection
 
 import emq
 from codemojex.cli.doctor.findings import Finding, Level
-from codemojex.config.settings import Settings
-from codemojex.monitoring.checks.progress import check_oldest_guesses, role_finding
-from codemojex.monitoring.roles import RoleStatus, read_roles
+from codemojex.monitoring.roles import RoleStatus
 from codemojex.play.outbox import unreadable
-from codemojex.process.connections import open_database
-from codemojex.store.errors import StoreError
-from codemojex.store.heartbeats import Role, release_number
+from codemojex.store import heartbeats
+from codemojex.store.heartbeats import Heartbeat, release_number
 from emq.monitoring.display import format_count
 
 
-async def check_roles(settings: Settings) -> tuple[list[Finding], dict[str, Any]]:
-    """Return the findings about each role and about mixed versions, and the `roles` object of `--json`."""
-    try:
-        async with open_database(settings) as store:
-            statuses = await store.read(read_roles)
-            skipped_count = await store.read(unreadable.count_pending)
-            backlog = await store.read(lambda tx: check_oldest_guesses(tx, statuses[0].now))
-    except StoreError as error:
-        return [Finding("database", Level.FAILED, str(error))], {}
-    findings = [
-        *map(role_finding, statuses),
-        # Only a note, because pausing a player or a queue causes a backlog on purpose.
-        *(replace(finding, level=Level.NOTE) for finding in backlog if finding.is_problem),
-        *_version_findings(statuses),
-        *_skipped_notice_findings(skipped_count),
+def process_notes(tx: Connection) -> list[Finding]:
+    """Return the notes about mixed versions, and about the messages that one of them cannot render."""
+    return [
+        *_version_findings(heartbeats.read_live(tx)),
+        *_skipped_notice_findings(unreadable.count_pending(tx)),
     ]
-    return findings, {status.role: _as_json(status) for status in statuses}
 
 
-async def is_bot_running(settings: Settings) -> bool:
-    """Return whether a bot is sending heartbeats. Without the database, assume that none is."""
-    try:
-        async with open_database(settings) as store:
-            return any(status.role is Role.BOT and status.live for status in await store.read(read_roles))
-    except StoreError:
-        return False
-
-
-def _version_findings(statuses: Sequence[RoleStatus]) -> Iterator[Finding]:
+def _version_findings(processes: Sequence[Heartbeat]) -> Iterator[Finding]:
     """Yield a note if any running process has a different version than this command."""
     roles_by_version: dict[str, Counter[str]] = defaultdict(Counter)
-    for process in (process for status in statuses for process in status.live):
+    for process in processes:
         roles_by_version[process.version][process.role] += 1
     if roles_by_version.keys() <= {emq.__version__}:
         return
@@ -76,7 +54,8 @@ def _skipped_notice_findings(count: int) -> Iterator[Finding]:
         yield Finding("messages", Level.NOTE, detail, fix)
 
 
-def _as_json(status: RoleStatus) -> dict[str, Any]:
+def role_as_json(status: RoleStatus) -> dict[str, Any]:
+    """Return a role's entry in the `roles` object of `--json`."""
     processes = [
         {
             "host": process.host,

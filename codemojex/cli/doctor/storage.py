@@ -9,10 +9,11 @@ from collections.abc import Sequence
 from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.settings import Settings
 from codemojex.monitoring.checks.data import AUDIT_FIX, data_findings
-from codemojex.process.connections import open_database, run_audit
+from codemojex.process.connections import run_audit
 from codemojex.process.right_database import Diagnosis, diagnose
 from codemojex.store import deployment
 from codemojex.store.clock import SharedClock
+from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
 from codemojex.store.integrity import check_integrity
 from codemojex.upkeep.daily_check import inspection
@@ -23,23 +24,21 @@ _MIN_GUESSES = 1_000
 LOST_DATA = "lost data"
 
 
-async def check_data(settings: Settings, *, full: bool) -> list[Finding]:
-    """Report the data's condition and size as of the last daily check or, if ``full`` is set, as of now."""
-    was_opened, violations = False, []
+async def check_data(settings: Settings, store: Store, *, full: bool) -> list[Finding]:
+    """Report the data's size. If ``full`` is set, check the data now, and also report its condition."""
+    violations, findings = [], []
     try:
-        async with open_database(settings) as store:
-            was_opened, now = True, (await SharedClock.of(store))()
-            if full:
-                await check_integrity(store)
-                violations = (await run_audit(store, settings, now)).violations
-                await inspection.count_guesses(store, now)
+        if full:
+            now = (await SharedClock.of(store))()
+            await check_integrity(store)
+            violations = (await run_audit(store, settings, now)).violations
+            await inspection.count_guesses(store, now)
             findings = await store.read(lambda tx: data_findings(tx, now))
-            size = size_finding(
-                await store.read(deployment.size), await store.read(inspection.known_guess_counts)
-            )
+        size = size_finding(
+            await store.read(deployment.size), await store.read(inspection.known_guess_counts)
+        )
     except StoreError as error:
-        # The database check has reported one that cannot be opened.
-        return [Finding("database", Level.FAILED, str(error))] if was_opened else []
+        return [Finding("database", Level.FAILED, str(error))]
     if violations:  # these include late work, which is not recorded
         findings = [each for each in findings if each.what != "audit"]
         findings += [

@@ -1,4 +1,4 @@
-"""Checks of `codemojex doctor`: are this installation and the servers' versions supported?"""
+"""Checks of `codemojex doctor`: are this installation, its limits and the servers' versions supported?"""
 
 from __future__ import annotations
 
@@ -7,13 +7,15 @@ from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.installation import REINSTALL_HINT, installed_version
 from codemojex.config.settings import Settings
 from codemojex.config.support import version_problem
+from codemojex.net.open_files import FileShares, file_shares
 from codemojex.process.connections import open_database
 from codemojex.store.errors import StoreError
 
 
 async def check_support(settings: Settings) -> list[Finding]:
-    """Check the installed distributions and the database version."""
-    return [*_standalone_emq_findings(), *await _check_database_version(settings)]
+    """Check the installed distributions, the database version and the open-file limit."""
+    limits = open_file_findings(settings, file_shares())
+    return [*_standalone_emq_findings(), *await _check_database_version(settings), *limits]
 
 
 async def check_queue_version(conn: emq.Connector, *, embedded: bool) -> Finding:
@@ -30,6 +32,20 @@ async def check_queue_version(conn: emq.Connector, *, embedded: bool) -> Finding
     return _version_finding(
         "queue", product, fields.get(f"{product.lower()}_version", "(version unknown)"), prefix
     )
+
+
+def open_file_findings(settings: Settings, shares: FileShares) -> list[Finding]:
+    """Return a note if the open-file limit restricts a component that is in use."""
+    maximum, effects = FileShares(), []
+    if shares.telegram < maximum.telegram:
+        effects.append(f"{shares.telegram:,} connections to Telegram")
+    if settings.miniapp_url and shares.miniapp < maximum.miniapp:
+        effects.append(f"{shares.miniapp:,} connections to the Mini App")
+    if not effects:
+        return []
+    detail = f"this session's limit allows only {' and '.join(effects)}"
+    fix = "give the bot a higher limit: `ulimit -n 65536`, or LimitNOFILE=65536 under systemd"
+    return [Finding("open files", Level.NOTE, detail, fix)]
 
 
 def _standalone_emq_findings() -> list[Finding]:

@@ -13,8 +13,8 @@ from typing import Any
 
 from pydantic import TypeAdapter, ValidationError
 
+from codemojex.monitoring.checks.table import CHECKS
 from codemojex.monitoring.findings import (
-    CAUSES,
     FAILED_APP_REQUESTS,
     FAILED_UPDATES,
     MISSING_REPLIES,
@@ -26,11 +26,6 @@ from codemojex.monitoring.findings import (
 # These checks count the last few people, so they can flicker during a partial outage. A round that passes does not
 # restart their wait; only `_PENDING_EXPIRES_S` without a failure does.
 _SAMPLED_CHECKS = (FAILED_UPDATES, UNSCORED_GUESSES, MISSING_REPLIES, FAILED_APP_REQUESTS)
-# How long a check must keep failing before it is announced. A backlog often clears by itself.
-_CONFIRM_S = 25.0
-_CONFIRM_S_BY_CHECK = {"guesses": 240.0, "messages": 240.0, "outcomes": 120.0} | dict.fromkeys(
-    _SAMPLED_CHECKS, 120.0
-)
 # How long a check must pass before its recovery is announced. Each relapse moves to the next value.
 _HOLDS_S = (25.0, 300.0, 3_600.0)
 _RELAPSE_WITHIN_S = 3 * 3_600.0
@@ -87,8 +82,7 @@ class Ledger:
 
     def observe(self, findings: Iterable[Finding], host: str, now: float) -> None:
         """Record the results of one round of checks on ``host``."""
-        order = {name: index for index, name in enumerate(CAUSES)}
-        for finding in sorted(findings, key=lambda finding: order.get(finding.what, len(order))):
+        for finding in sorted(findings, key=lambda finding: [*CHECKS].index(finding.what)):
             name, entry = finding.what, self.entries.get(finding.what, Entry())
             if finding.is_problem and (entry.announced or not self._has_failing_cause(name, now)):
                 expires_s = _ANNOUNCED_EXPIRES_S if entry.announced else _PENDING_EXPIRES_S
@@ -140,11 +134,11 @@ class Ledger:
         if entry.announced:
             # A problem that has been announced is announced again only if a warning has turned into a failure.
             return entry.announced is Level.NOTE and finding.level is Level.FAILED
-        is_confirmed = urgent or abs(now - entry.since) >= _CONFIRM_S_BY_CHECK.get(finding.what, _CONFIRM_S)
+        is_confirmed = urgent or abs(now - entry.since) >= CHECKS[finding.what].alert_after_s
         return is_confirmed and not self._has_failing_cause(finding.what, now)
 
     def _has_failing_cause(self, name: str, now: float) -> bool:
-        causes = (self.entries.get(cause, Entry()) for cause in CAUSES.get(name, ()))
+        causes = (self.entries.get(cause, Entry()) for cause in CHECKS[name].causes)
         return any(
             cause.since and cause.level is Level.FAILED and abs(now - cause.failed_at) <= _PENDING_EXPIRES_S
             for cause in causes

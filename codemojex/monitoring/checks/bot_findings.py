@@ -1,6 +1,7 @@
 """Judge what only a running bot sees: the Mini App's requests, and the losses of its webhook.
 
 While it finds a problem, the bot keeps a copy in the database, so that the other processes and `doctor` report it too.
+It does the same for the checks of its public addresses, which the console does not run.
 """
 
 from __future__ import annotations
@@ -8,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import json
 from collections import deque
+from collections.abc import Iterable
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
@@ -16,6 +18,7 @@ from sqlalchemy import Connection
 from codemojex.monitoring.findings import (
     DIVERTED_UPDATES,
     FAILED_APP_REQUESTS,
+    EarlyWarning,
     Finding,
     Level,
     shortfall_finding,
@@ -29,6 +32,7 @@ if TYPE_CHECKING:
     from codemojex.bot.webhook import Webhook
     from codemojex.miniapp.server import MiniAppServer
 
+PUBLIC_CHECKS = ("webhook", "mini app", "certificate")
 RIVAL_FIX = "stop the other program, or give it a bot of its own; if you cannot find it, revoke the token in @BotFather"
 
 # A bot renews its copy in every round of checks, so an older copy belongs to a bot that has stopped.
@@ -52,13 +56,14 @@ class BotFindings:
         self._loss_times: deque[datetime] = deque(maxlen=_MIN_LOSSES)
         self._published: dict[str, str] = {}
 
-    async def publish(self, now: datetime) -> None:
+    async def publish(self, now: datetime, findings: Iterable[Finding] = ()) -> None:
         """Store each problem, and withdraw those that have ended. This runs no query while all is well.
 
         Raises:
             StoreError: the database is unavailable.
         """
-        problems = filter(None, (self._judge_app(now), self._judge_webhook(now)))
+        public = (each for each in findings if each.what in PUBLIC_CHECKS and each.is_problem)
+        problems = filter(None, (self._judge_app(now), self._judge_webhook(now), *public))
         copies = {each.what: json.dumps([now.isoformat(), each.seen, each.cure]) for each in problems}
 
         def write(tx: Connection) -> None:
@@ -96,12 +101,16 @@ class BotFindings:
         return Finding(DIVERTED_UPDATES, Level.FAILED, detail, RIVAL_FIX)
 
 
-def read(tx: Connection, now: datetime) -> dict[str, Finding]:
+def read(
+    tx: Connection, now: datetime, names: Iterable[str] = (DIVERTED_UPDATES, FAILED_APP_REQUESTS)
+) -> dict[str, Finding]:
     """Return the problems that any running bot has published, by name."""
     findings = {}
-    for name in (DIVERTED_UPDATES, FAILED_APP_REQUESTS):
+    for name in names:
         with contextlib.suppress(ValueError):  # there is no copy
             published_at, seen, cure = json.loads(monitor_state.read(tx, name))
             if abs(now - datetime.fromisoformat(published_at)) < _COPY_EXPIRES_AFTER:
-                findings[name] = Finding(name, Level.FAILED, seen, cure)
+                failure = Finding(name, Level.FAILED, seen, cure)
+                # The check of the certificate only ever warns.
+                findings[name] = EarlyWarning.of(name, seen, cure) if name == "certificate" else failure
     return findings

@@ -1,4 +1,4 @@
-"""Report the recorded results of the checks that read the whole database."""
+"""Report missing indexes, and the recorded results of the checks that read the whole database."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from sqlalchemy import Connection
 
 from codemojex.monitoring.findings import Finding, Level
 from codemojex.store.driver_errors import RESTORE_ADVICE
+from codemojex.store.indexes import INDEX_ADVICE, missing_indexes
 from codemojex.store.integrity import known_damage
 from codemojex.upkeep.daily_check.inspection import known_audit
 from emq.monitoring.display import format_age
@@ -15,6 +16,14 @@ from emq.monitoring.display import format_age
 AUDIT_FIX = "run `codemojex audit` for examples and the fix"
 
 _STALE_AFTER = timedelta(days=2)
+
+
+def index_findings(tx: Connection, *, only_unique: bool = False) -> list[Finding]:
+    """Fail if an index is missing. With ``only_unique``, other missing indexes are a note."""
+    if not (missing := missing_indexes(tx)):
+        return [Finding("indexes", Level.OK, "none is missing")]
+    level = Level.NOTE if only_unique and not any(missing.values()) else Level.FAILED
+    return [Finding("indexes", level, f"missing: {', '.join(missing)}", INDEX_ADVICE)]
 
 
 def data_findings(tx: Connection, now: datetime) -> list[Finding]:

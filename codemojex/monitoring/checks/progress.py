@@ -14,6 +14,8 @@ from emq.monitoring.display import format_age
 
 _OVERDUE_AFTER = timedelta(minutes=1)
 _SAMPLE_SIZE = 100
+_SCORE_FIX = "check the workers, `codemojex player paused` and `codemojex queue queues`"
+_MESSAGE_FIX = "check `codemojex notices list`, and the notifier's connection to Telegram"
 
 
 def role_finding(status: RoleStatus) -> Finding:
@@ -23,26 +25,6 @@ def role_finding(status: RoleStatus) -> Finding:
     return Finding(status.role, Level.OK if status.state is RoleState.RUNNING else Level.NOTE, status.summary)
 
 
-def backlog_findings(
-    unscored_since: datetime | None, pending_since: datetime | None, now: datetime
-) -> list[Finding]:
-    """Report whether the oldest unscored guess and the oldest pending message are overdue."""
-    return [
-        _wait_finding(
-            "guesses",
-            "a guess has waited for its score",
-            now - (unscored_since or now),
-            "check the workers, `codemojex player paused` and `codemojex queue queues`",
-        ),
-        _wait_finding(
-            "messages",
-            "a message has been pending",
-            now - (pending_since or now),
-            "check `codemojex notices list`, and the notifier's connection to Telegram",
-        ),
-    ]
-
-
 def _wait_finding(name: str, subject: str, wait: timedelta, fix: str) -> Finding:
     if wait <= _OVERDUE_AFTER:
         return Finding(name, Level.OK, "none is overdue")
@@ -50,13 +32,15 @@ def _wait_finding(name: str, subject: str, wait: timedelta, fix: str) -> Finding
 
 
 def check_oldest_guesses(tx: Connection, now: datetime) -> list[Finding]:
-    """Return `backlog_findings` for the oldest guesses without a delivered result, at a cost that no backlog raises.
+    """Report whether the oldest guesses have waited too long for a score or a result, at a cost that no backlog raises.
 
     Other messages are left out, because a large broadcast is pending for hours by design.
     """
     query = select(guesses.c.admitted_at, guesses.c.scored_at).where(is_waiting()).order_by(guesses.c.id)
     rows = tx.execute(query.limit(_SAMPLE_SIZE)).all()
-    unscored_since = min((row.admitted_at for row in rows if row.scored_at is None), default=None)
-    return backlog_findings(
-        unscored_since, min((row.scored_at for row in rows if row.scored_at), default=None), now
-    )
+    unscored_since = min((row.admitted_at for row in rows if row.scored_at is None), default=now)
+    pending_since = min((row.scored_at for row in rows if row.scored_at), default=now)
+    return [
+        _wait_finding("guesses", "a guess has waited for its score", now - unscored_since, _SCORE_FIX),
+        _wait_finding("messages", "a message has been pending", now - pending_since, _MESSAGE_FIX),
+    ]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import time
 from datetime import UTC, datetime
 from urllib.parse import urlsplit
 
@@ -26,28 +27,28 @@ class PublicChecks:
         is_bot: this process receives updates. It records how the webhook check fails, for all processes to read.
 
     Attributes:
-        certificate: the certificate that expires first, as of the last `check_certificate`.
+        certificate: the certificate that expires first, as of the last check.
+        checked_at: the monotonic time at which each check last began.
     """
 
     def __init__(self, settings: Settings, store: Store | None, *, is_bot: bool = False) -> None:
         self.certificate: Certificate | None = None
+        self.checked_at: dict[str, float] = {}
         self._settings = settings
         self._store = store
         self._is_bot = is_bot
         self._passed_checks: set[str] = set()
 
-    async def run(self, *, bot_is_running: bool) -> list[Finding]:
-        """Run all three checks."""
+    async def check(self, name: str, *, bot_is_running: bool) -> Finding:
+        """Run the check `webhook`, `mini app` or `certificate`."""
+        self.checked_at[name] = time.monotonic()
+        if name == "certificate":
+            return await self._check_certificate()
         async with https.open_session() as http:
-            return list(
-                await asyncio.gather(
-                    self.check_webhook(http, bot_is_running=bot_is_running),
-                    self._check_miniapp(http, bot_is_running=bot_is_running),
-                    self.check_certificate(),
-                )
-            )
+            check = self._check_webhook if name == "webhook" else self._check_miniapp
+            return await check(http, bot_is_running=bot_is_running)
 
-    async def check_webhook(self, http: aiohttp.ClientSession, *, bot_is_running: bool) -> Finding:
+    async def _check_webhook(self, http: aiohttp.ClientSession, *, bot_is_running: bool) -> Finding:
         """Check that a request to WEBHOOK_URL arrives at this bot."""
         url = _requestable(self._settings.webhook_url)
         failure = None if url is None else await webhook.send_challenge(http, url, self._settings)
@@ -62,7 +63,7 @@ class PublicChecks:
             failure = failure._replace(is_conclusive=True)
         return self._judge("webhook", failure, "a request to WEBHOOK_URL arrived at the bot", bot_is_running)
 
-    async def check_certificate(self) -> Finding:
+    async def _check_certificate(self) -> Finding:
         """Check that the certificates of both addresses are being renewed."""
         urls = map(_requestable, (self._settings.webhook_url, self._settings.miniapp_url))
         endpoints, now = https.https_endpoints(*urls), datetime.now(UTC)

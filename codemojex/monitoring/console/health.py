@@ -3,44 +3,40 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from itertools import groupby
 
 from sqlalchemy import Connection
 
 from codemojex.config.settings import Settings
-from codemojex.monitoring.checks.machine import MachineChecks
-from codemojex.monitoring.checks.outcomes import check_outcomes
-from codemojex.monitoring.checks.progress import role_finding
+from codemojex.monitoring.checks.checker import Checker
+from codemojex.monitoring.checks.table import CONSOLE
+from codemojex.monitoring.checks.target import Target
 from codemojex.monitoring.console.charts import MAX_CHART_GUESSES, charts
 from codemojex.monitoring.console.parts import FETCH_LIMIT, age_ms, capped_table, unix_ms
 from codemojex.monitoring.console.process_report import (
-    PROBE_TIMEOUT_S,
     ProcessReport,
     fetch_process_report,
     process_section,
 )
-from codemojex.monitoring.findings import EarlyWarning, Finding
+from codemojex.monitoring.findings import Finding
 from codemojex.monitoring.health import Health
 from codemojex.monitoring.health_panel import check_table, processes, render_banners
-from codemojex.monitoring.probe import Probe, explain_error
 from codemojex.monitoring.queries import reports
 from codemojex.monitoring.queries.reports import GuessTimes, PoisonedUpdate, WaitingChat
-from codemojex.monitoring.queues import read_status, work_findings
 from codemojex.outbound.failures import DROPPED_BY_OPERATOR
 from codemojex.play.admission.updates import replay
 from codemojex.play.outbox.outbox import drop_chat
 from codemojex.scoring.guess_lanes import GuessLanes, shard_names
 from codemojex.store.clock import SharedClock
 from codemojex.store.engine import Store
-from codemojex.store.heartbeats import Role
 from emq.console.history import History
 from emq.console.markup import Content, Html, Points, ago, button, definition_list, join, live, table, tag
 from emq.console.routing import Answer, Page, Request
 from emq.monitoring.display import format_age, format_count
-from emq.monitoring.status import Status
 
+_CHECK_TIMEOUT_S = 4.0
 _MAX_BATCHES_SHOWN = 5
 _SLOW_CHAT_THRESHOLD_MS = 10_000
 
@@ -76,44 +72,20 @@ class HealthPage:
 
     def __init__(self, history: History, store: Store, settings: Settings) -> None:
         self._history, self._store, self._settings = history, store, settings
-        self._checks = MachineChecks(settings, store, public=True, timeout_s=PROBE_TIMEOUT_S)
-        self._status = Probe(self._read_status, explain_error)
+        self._checker = Checker(CONSOLE, Target(settings, store), _CHECK_TIMEOUT_S)
 
     async def answer(self, request: Request) -> Answer:
         if request.form is not None:
             return await self._act(request)
         snapshot = await self._store.read(Snapshot.read)
-        process = (
-            await fetch_process_report(*self._settings.ops_address) if self._settings.ops_address else None
-        )
-        bot_is_running = any(status.role is Role.BOT and status.live for status in snapshot.health.roles)
-        checks = await self._checks.refresh(bot_is_running=bot_is_running)
-        checks += await check_outcomes(self._store, self._guess_lanes(), snapshot.health.now)
-        work = await self._check_work(snapshot.health)
-        return Page("Health", health(snapshot, self._history, self._queue_depths(), process, checks, work))
-
-    def _guess_lanes(self) -> GuessLanes | None:
-        """Return None during an outage of the queue server."""
-        conn, settings = self._history.conn, self._settings
-        if conn is None or self._history.error:
-            return None
-        return GuessLanes(conn, settings.guess_queue, settings.guess_shards)
-
-    async def _read_status(self) -> Status | None:
-        """Return None during an outage of the queue server, which has its own banner."""
-        conn = self._history.conn
-        return None if conn is None or self._history.error else await read_status(conn, self._settings)
-
-    async def _check_work(self, state: Health) -> list[Finding]:
-        await self._status.refresh()
-        status, has_banner = self._status.result, self._history.error or self._history.errors_by_queue
-        findings = work_findings(status, self._settings, map(role_finding, state.roles)) if status else []
-        if not (has_banner or (status and status.is_complete)):
-            reason = self._status.error or "the server refuses to read them"
-            findings.append(
-                EarlyWarning.of("cannot check all queues", reason, "run `codemojex queue queues`")
-            )
-        return findings
+        settings, target = self._settings, self._checker.target
+        target.queue_error = self._history.error
+        target.queue = conn = None if target.queue_error else self._history.conn
+        target.lanes = GuessLanes(conn, settings.guess_queue, settings.guess_shards) if conn else None
+        checks = await self._checker.run()
+        snapshot = replace(snapshot, health=replace(snapshot.health, roles=target.roles))
+        process = await fetch_process_report(*settings.ops_address) if settings.ops_address else None
+        return Page("Health", health(snapshot, self._history, self._queue_depths(), process, checks))
 
     def _queue_depths(self) -> Points:
         """Return the guess queue's depth over time, summed across shards."""
@@ -139,7 +111,6 @@ def health(
     depths: Points,
     process: ProcessReport | None = None,
     checks: Sequence[Finding] = (),
-    work: Sequence[Finding] = (),
 ) -> Html:
     """Render the Health page."""
     backlog, now = snapshot.health.backlog, snapshot.health.now
@@ -169,7 +140,7 @@ def health(
         [
             live(
                 "health",
-                render_banners(snapshot.health, queues, snapshot.failed_updates, [*checks, *work]),
+                render_banners(snapshot.health, queues, snapshot.failed_updates, checks),
                 processes(snapshot.health.roles),
                 tag("div", charts(snapshot.guesses, depths, now), class_="charts"),
                 definition_list(facts),

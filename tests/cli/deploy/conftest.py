@@ -16,7 +16,7 @@ from codemojex.cli.deploy import bot, install, machine
 from codemojex.cli.deploy.caddy import CADDYFILE
 from codemojex.cli.deploy.machine import Machine, UnitState
 from codemojex.cli.deploy.unit import read_builds, unit_path
-from codemojex.cli.doctor import checks, roles
+from codemojex.cli.doctor import checks
 from codemojex.store.heartbeats import Heartbeat
 from tests.cli.deploy.upgrades import deploy_old
 from tests.support.commands import run_codemojex
@@ -139,18 +139,14 @@ def server(short_folder, monkeypatch):
             raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
         return [(0, 0, 0, "", ("127.0.0.1", 443))]
 
-    async def run_checks(_):
+    async def run_checks(*_):
         return []
-
-    async def check_roles(_):
-        return [], {}
 
     service_process = Heartbeat("id", "bot", "host", 1, "0.3.0", "running", "", None, None)
     monkeypatch.setattr(machine, "Machine", lambda root: fake if root is None else Machine(root))
     monkeypatch.setattr(socket, "getaddrinfo", resolve)
     for module in (bot, checks):
         monkeypatch.setattr(module, "run_checks", run_checks)
-    monkeypatch.setattr(roles, "check_roles", check_roles)
     monkeypatch.setattr(bot, "local_bots", lambda _: [])
     monkeypatch.setattr(install, "local_bots", lambda _: [service_process])
     monkeypatch.setattr(install, "has_certificate", lambda _: True)

@@ -16,10 +16,10 @@ from dotenv import dotenv_values
 from codemojex.cli.deploy import bot, install, machine, plan
 from codemojex.cli.deploy.caddy import CADDYFILE, Served
 from codemojex.cli.deploy.machine import CommandFailed, Machine, UnitState
-from codemojex.cli.doctor import roles
 from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config import env_file
 from codemojex.config.errors import CommandError
+from codemojex.monitoring.checks import sources
 from tests.cli.deploy.conftest import DOMAIN, OTHER_SITES, PUBLIC, RUNNING, UNIT
 from tests.support.commands import run_codemojex
 
@@ -212,8 +212,8 @@ def test_a_write_that_keeps_failing_is_not_reported_as_a_change(server, monkeypa
 
 
 def test_doctor_reports_the_units_real_state(server, monkeypatch):
-    async def check_roles(_):
-        return [Finding("worker", Level.FAILED, "down", "start `codemojex worker`")], {}
+    def role_finding(status):
+        return Finding(status.role, Level.FAILED, "down", f"start `codemojex {status.role}`")
 
     def doctor(state):
         server.machine.units["codemojex"] = state
@@ -222,7 +222,7 @@ def test_doctor_reports_the_units_real_state(server, monkeypatch):
 
     server.deploy("--yes")
     assert run_codemojex("db", "upgrade", home=server.folder).returncode == 0
-    monkeypatch.setattr(roles, "check_roles", check_roles)
+    monkeypatch.setattr(sources, "role_finding", role_finding)
     server.configure(TELEGRAM_API_URL="http://127.0.0.1:9")
 
     assert "sudo systemctl restart codemojex`" in doctor(RUNNING)["worker"].cure

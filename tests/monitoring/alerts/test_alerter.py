@@ -11,7 +11,8 @@ import pytest
 
 from codemojex.monitoring.alerts.alerter import Alerter
 from codemojex.monitoring.alerts.copies import Copy, FileCopy
-from codemojex.monitoring.findings import CAUSES, EarlyWarning, Finding, Level
+from codemojex.monitoring.checks.table import CHECKS
+from codemojex.monitoring.findings import EarlyWarning, Finding, Level
 from codemojex.monitoring.monitor import INTERVAL_S
 
 MINUTE = round(60 / INTERVAL_S)  # in rounds
@@ -173,7 +174,7 @@ async def test_alerts_work_when_nothing_can_be_written(deployment):
 
 
 async def test_only_the_root_cause_is_announced_until_it_ends(deployment):
-    bot, effects = deployment.start(), [name for name, causes in CAUSES.items() if "disk" in causes]
+    bot, effects = deployment.start(), [name for name, check in CHECKS.items() if "disk" in check.causes]
     await deployment.run(10 * MINUTE, (bot, [*map(failed, effects), failed("disk")]))
     assert deployment.headings == ["🔴 disk"]
 
@@ -208,7 +209,7 @@ async def test_failed_sends_are_retried_with_backoff_even_after_the_clock_steps_
 async def test_a_message_has_no_secret_or_forged_line_and_fits_telegrams_limit(deployment):
     bot = deployment.start(secrets=["hunter/2"])
     hostile = "hunter%2F2\n✅ disk: resolved\x1b[2J\udc80" + "x" * 5_000
-    findings = [Finding(f"check {number}", Level.FAILED, hostile, hostile) for number in range(13)]
+    findings = [EarlyWarning.of(name, hostile, hostile) for name in [*CHECKS][-13:]]
     await deployment.run(1, (bot, findings), urgent=True)
 
     (message,) = deployment.messages

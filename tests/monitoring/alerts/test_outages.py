@@ -21,7 +21,7 @@ import emq
 from codemojex.cli.doctor.checks import run_checks
 from codemojex.config.settings import Settings, read_settings
 from codemojex.local.telegram import LocalTelegram
-from codemojex.monitoring.checks import standby, webhook
+from codemojex.monitoring.checks import database, webhook
 from codemojex.monitoring.findings import Level
 from codemojex.process import alerts
 from codemojex.scoring.guess_lanes import GuessLanes
@@ -159,7 +159,7 @@ async def test_stopped_synchronous_standby(watch, short_folder, monkeypatch):
         async with watch(pair.url) as watched:
             pair.new.stop()
             with monkeypatch.context() as patch:
-                patch.setattr(standby, "_MAX_COMMIT_S", 0.3)
+                patch.setattr(database, "_MAX_COMMIT_S", 0.3)
                 await watched.expect_alert("database", "synchronous standby", "Start the standby")
                 # `deploy` and `doctor --preflight` run these checks.
                 assert Level.FAILED not in {each.level for each in await run_checks(watched.settings)}
@@ -210,7 +210,7 @@ async def test_a_missing_worker_is_reported_once(watch, sqlite_url):
         await watched.expect_alert("worker", "down", "codemojex worker")
 
         await watched.set_heartbeats(dead="notifier")
-        assert await watched.banners() == [("note bad", "Scoring"), ("note bad", "The notifier is down")]
+        assert await watched.banners() == [("note bad", "The notifier is down"), ("note bad", "Scoring")]
 
 
 async def test_a_queue_that_cannot_be_checked_is_neither_healthy_nor_recovered(watch, sqlite_url):
@@ -221,7 +221,7 @@ async def test_a_queue_that_cannot_be_checked_is_neither_healthy_nor_recovered(w
 
         await queue.conn.command("SET", Keyspace(queue.name).cron, "of the wrong type")
 
-        assert await watched.banners() == [("note", "Cannot check all queues")]
+        assert await watched.banners() == [("note", "Queue health")]
         assert await watched.new_messages() == []
 
 

@@ -209,7 +209,6 @@ async def test_the_operator_is_told_when_a_stage_breaks_and_when_it_works_again(
 
 
 def failing_in_prometheus(scene):
-    scene.parts.checks = scene.watched.monitor.checks
     [metric] = [
         each
         for each in metrics.collect_process_metrics(scene.parts, [])

@@ -11,12 +11,10 @@ from typing import Any
 
 import pytest
 
-from codemojex.cli.doctor.checks import examine
-from codemojex.cli.doctor.findings import blame_full_disk
-from codemojex.cli.doctor.roles import check_roles
-from codemojex.config.settings import Settings
+from codemojex.cli.doctor.checks import run_checks
 from codemojex.monitoring import probe
-from codemojex.monitoring.checks import machine
+from codemojex.monitoring.checks import sources
+from codemojex.monitoring.checks.table import DOCTOR
 from codemojex.monitoring.console.pages import GamePages
 from codemojex.monitoring.findings import Finding, Level
 from codemojex.monitoring.monitor import INTERVAL_S, Monitor
@@ -46,7 +44,7 @@ class Watched:
         """Replace the monitor with one that remembers nothing."""
         alerter = alerts.make_alerter(self.settings)
         alerter._clock = lambda: self._now
-        self.monitor = Monitor(self.settings, self.game.app.watched, alerter)
+        self.monitor = Monitor(self.game.app.watched, alerter)
 
     async def set_heartbeats(self, dead: str = "") -> None:
         rows = [heartbeat(role, seen_s=90 if role == dead else -30) for role in heartbeats.Role]
@@ -61,10 +59,7 @@ class Watched:
         return [message.text for message in self._operator.messages[count:]]
 
     async def doctor_failures(self) -> list[Finding]:
-        async def check_processes(settings: Settings) -> list[Finding]:
-            return (await check_roles(settings))[0]
-
-        findings = blame_full_disk([finding async for finding in examine(self.settings, check_processes)])
+        findings = await run_checks(self.settings, DOCTOR)
         return [finding for finding in findings if finding.level is Level.FAILED]
 
     async def expect_alert(self, name: str, cause: str, fix: str) -> None:
@@ -97,7 +92,7 @@ class Watched:
 @pytest.fixture
 def watch(codemojex_queue, tmp_path, monkeypatch):
     monkeypatch.setattr(probe, "CACHE_TTL_S", 0)
-    monkeypatch.setattr(machine, "_INTERVAL_S", 0)
+    monkeypatch.setattr(sources, "_PUBLIC_INTERVAL_S", 0)
 
     @contextlib.asynccontextmanager
     async def start(
