@@ -53,7 +53,7 @@ async def run_action(queue: Queue, tab: str, request: Request, counted: CountedJ
                 return f"Cancelled the repeat {text(name)}."
             return Failed(f"There is no repeat {text(name)}.")
         case "dead", "requeue-all":
-            return await _requeue(queue, None)
+            return await _requeue(queue, Selection(until_ms=read_number(request.one("until"))))
         case "dead", "requeue-group" if request.one("task") or request.one("lane"):
             task, kind = (unquote(request.one(field).encode()) for field in ("task", "error"))
             return await _requeue(
@@ -116,12 +116,11 @@ async def _run_job_action(queue: Queue, id: str, action: str, shown_state: str) 
     return Failed("Unknown action.")
 
 
-async def _requeue(queue: Queue, selection: Selection | None) -> str:
+async def _requeue(queue: Queue, selection: Selection) -> str:
     outcomes: list[object] = []
     async for page in Search(queue).dead_ids(selection):
         outcomes += await queue.dead_letters.requeue_many(page)
-    scope = describe_scope(queue.name, selection) if selection else ""
-    return _requeue_summary(outcomes, scope)
+    return _requeue_summary(outcomes, describe_scope(queue.name, selection))
 
 
 def _requeue_summary(outcomes: Sequence[object], scope: str = "") -> str:

@@ -6,6 +6,7 @@ from collections.abc import Container, Mapping
 from urllib.parse import urlencode
 
 from ..ids import is_valid
+from ..keys import Keyspace
 from ..monitoring.display import task_label
 from ..monitoring.facts import Snapshot
 from ..monitoring.fleet import read_starts, removal_caveats
@@ -158,7 +159,8 @@ async def _job_list(
                 letter
                 async for letter in previews.dead_letters([*ids, *await _displaced(queue, request, ids)])
             ]
-            return pages.dead_letters.dead(name, selection, letters, size)
+            now_ms = await queue.conn.clock(Keyspace(name).base)
+            return pages.dead_letters.dead(name, selection, letters, size, now_ms)
         starts = await read_starts(queue) if state == "active" else {}
         return pages.jobs.jobs(name, state, selection, [job async for job in previews.jobs(ids)], starts)
 

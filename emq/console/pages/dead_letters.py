@@ -132,8 +132,13 @@ def describe_scope(name: str, selection: Selection) -> str:
     return f"{task} in lane {lane_name(selection.lane)}" if selection.lane else task
 
 
-def dead(name: str, selection: Selection | None, letters: Sequence[DeadLetter], count: int) -> Html:
-    """Render dead letters with their errors, and buttons to requeue or remove them."""
+def dead(
+    name: str, selection: Selection | None, letters: Sequence[DeadLetter], count: int, now_ms: int
+) -> Html:
+    """Render dead letters with their errors, and buttons to requeue or remove them.
+
+    ``count`` is the number of the queue's dead letters, and ``now_ms`` is the server's time.
+    """
     if not letters:
         return tag("p", "No dead letters.", class_="empty")
     select_all = tag("label", tag("input", type="checkbox", data_every=True), f" Select all {len(letters)}")
@@ -144,18 +149,20 @@ def dead(name: str, selection: Selection | None, letters: Sequence[DeadLetter], 
             select_all,
             button("Requeue", "requeue", class_="good"),
             button("Remove", "remove", confirm="Permanently remove the selected jobs?", class_="bad"),
-            button(
-                f"Requeue all {count:,}",
-                "requeue-all",
-                confirm=f"Requeue all {count:,} dead letters, of every task?",
-            )
-            if count > len(letters) and selection is None
-            else None,
+            _requeue_all(count, now_ms) if count > len(letters) and selection is None else None,
             class_="bar",
         ),
         tag("ul", [tag("li", _dead_letter_card(name, letter)) for letter in letters], class_="letters"),
         next_page_link(name, "dead", selection, letters),
         method="post",
+    )
+
+
+def _requeue_all(count: int, now_ms: int) -> Html:
+    question = f"Requeue all {count:,} dead letters, of every task?"
+    return join(
+        tag("input", type="hidden", name="until", value=now_ms),  # jobs that die later were not counted
+        button(f"Requeue all {count:,}", "requeue-all", confirm=question),
     )
 
 

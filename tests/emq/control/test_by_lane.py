@@ -194,3 +194,15 @@ async def test_a_lane_is_in_use_and_named_whatever_the_state_of_its_job(jobs, em
 
     names = {row.get("lane_name") for row in lines(await emq_("lanes", "--json"))}
     assert names == {"dead", "active", "delayed", numeric, None}
+
+
+async def test_requeue_all_leaves_out_the_lanes_that_failed_after_the_page_was_read(conn, jobs, queue):
+    site, path = console.Site(conn, [queue]), f"queue/{queue}/dead"
+    await fail_in(jobs, *["acme"] * 26)
+    _, fields = forms(await get(site, path))[-1]
+    while await conn.clock(emq.Keyspace(queue).base) <= int(fields["until"]):
+        pass
+    later = await fail_in(jobs, "bolt")
+
+    assert await press(site, path, "requeue-all", until=fields["until"]) == "Requeued 26 jobs."
+    assert await jobs.dead_letters.ids() == later
