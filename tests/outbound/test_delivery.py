@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from datetime import timedelta
 from unittest import mock
 
@@ -21,6 +22,7 @@ from telegram.error import (
 )
 from telegram.request import BaseRequest
 
+from codemojex.local.telegram import LocalTelegram
 from codemojex.net.bot_api import NotTelegram
 from codemojex.outbound.messages import (
     Blocked,
@@ -36,6 +38,7 @@ from codemojex.outbound.messages import (
 from codemojex.outbound.send import deliver
 from codemojex.texts.markup import Html
 from tests.outbound.harness import NOON
+from tests.support.clients import plain_http_bot
 
 
 def failing_bot(error: Exception) -> Bot:
@@ -105,3 +108,14 @@ async def test_deliver_classifies_the_errors_of_an_edit(description: str, outcom
     message = Outgoing(1, 0, ("JOB00000000001",), 1, NOON, Html("hello"), card_id=3, edits=9)
 
     assert await deliver(failing_bot(BadRequest(description)), message, 1.0) == outcome
+
+
+async def test_a_reply_is_sent_without_a_link_preview_even_if_the_quoted_message_is_gone() -> None:
+    async with LocalTelegram() as telegram, plain_http_bot(telegram.token, f"{telegram.url}/bot") as bot:
+        ada = telegram.person("Ada", known=True)
+        await ada.delete(guess := await ada.send("a guess"))
+        message = Outgoing(ada.id, 0, (), 1, NOON, Html("a result"), reply_to=guess.message_id)
+
+        assert await deliver(bot, message, 60.0) == Sent(ada.messages[-1].message_id)
+
+    assert json.loads(telegram.requests[-1].params["link_preview_options"]) == {"is_disabled": True}
