@@ -88,7 +88,7 @@ async def count_every_row(store, now, tz) -> list[Day]:
 )
 async def test_days_equal_the_rows_across_midnight_and_a_clock_change(store, tz, change_day):
     start = datetime.fromisoformat(change_day).replace(tzinfo=ZoneInfo(tz))
-    midnights = [(start + days * DAY).astimezone(UTC) for days in range(-5, 5)]
+    midnights = [(start + days * DAY).astimezone(UTC) for days in range(-7, 3)]
     past, counter = Past(store), DayCounter(store.read, tz)
     await past.add([at + offset for at in midnights[:-2] for offset in (-TICK, 0 * TICK, 9 * HOUR)])
 
