@@ -40,7 +40,7 @@ async def receive(bot: Bot) -> None:
             updates = await bot.get_updates(offset, timeout=30, allowed_updates=["message", "callback_query"])
             taps = [tap for each in updates if (tap := each.callback_query) and tap.data in CHOICES]
             await store(taps)
-            offset = updates[-1].update_id + 1 if updates else None
+            offset = updates[-1].update_id + 1 if updates else None  # The next request acknowledges them.
             thanks = [tap.answer("Thanks! Your first vote is the one that counts.") for tap in taps]
             polls = [show_poll(each.message) for each in updates if each.message]
             for reply in await asyncio.gather(*thanks, *polls, return_exceptions=True):
@@ -113,5 +113,7 @@ async def main() -> None:
 if __name__ == "__main__":
     try:
         asyncio.run(main())
+    except KeyboardInterrupt:
+        sys.exit(130)
     except error.InvalidToken:  # Its traceback would show the token.
         sys.exit("TELEGRAM_TOKEN must be a valid token from @BotFather.")

@@ -28,7 +28,7 @@ async def one_guess(stage: Stage) -> None:
     [ada] = await start_games(stage.telegram, ["Ada"])
     _, code = await stage.app.store.read(lambda tx: game_and_code(tx, ada))
     guess = code[:-2] + code[-1] + code[-2]
-    print(f"1. Ada sends {guess}. Guesses.submit_many stores it, Bursts enqueues it, ScoreWorker scores it.")
+    print(f"1. Ada sends {guess}. Guesses.submit stores it, Bursts enqueues it, ScoreWorker scores it.")
     await ada.send(guess)
     reply = await ada.heard(guess, timeout_s=120)
     print("   The bot answers:", next(line for line in reply.text.splitlines() if guess in line))

@@ -220,6 +220,22 @@ async def test_votes_are_enqueued_again_after_the_queue_server_restarts_empty(po
     assert await poll.final_totals() == VOTES
 
 
+async def test_votes_whose_jobs_died_are_enqueued_again_once_the_dead_letters_are_old(poll):
+    async def give_up(jobs):
+        return {job.id: emq.Dead("the database was down") for job in jobs}
+
+    poll.start()
+    await poll.vote(await poll.show())
+    await poll.jobs("pending", 200)
+    await emq.Worker(poll.queue, batch=give_up).run(until_empty=True)
+    for (job_id,) in poll.read("SELECT job_id FROM votes"):
+        await poll.queue.conn.command("HINCRBY", emq.Keyspace("votes").job(job_id), "dead_at", -60_000)
+
+    poll.start("worker")
+
+    assert await poll.final_totals() == VOTES
+
+
 async def test_only_first_votes_count_through_other_updates_and_failures_of_telegram(poll):
     poll.start()
     poll.start("worker")
