@@ -70,7 +70,7 @@ function patchNode(old, fresh) {
 /** While a question is open, its words and the fields that its answer submits must stay as the user read them. */
 function isBeingConfirmed(element) {
   if (element.matches("input[type=hidden]")) return Boolean(element.form?.querySelector(":popover-open"));
-  return element.matches(":popover-open > p");
+  return element.matches(":popover-open > :is(p, [name=do])");
 }
 
 function patchAttributes(old, fresh) {
