@@ -55,7 +55,7 @@ async def answer(history: History, counted: CountedJobs, request: Request) -> An
     if (
         tab == "job"
         and is_valid(words)
-        and not request.refresh
+        and not (request.refresh or "said" in request.query)
         and await _is_elsewhere(history, queue, words)
     ):
         return await _search(history, words)
