@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import Any, NamedTuple
 
 from telegram import Bot, Update
+from telegram.ext import CommandHandler
 
 from codemojex.bot.filters import Handler
 from codemojex.bot.handlers import command_table, handlers
@@ -51,12 +52,13 @@ class Router:
         self.menu = command_table().listed()
         self._bot = bot
         self._handlers = handlers()
+        self._non_command_handlers = [each for each in self._handlers if not isinstance(each, CommandHandler)]
 
     def match(self, raw: RawUpdate, now: datetime) -> Match | UpdateOutcome:
         """Return the first handler that matches, or the update's outcome if none does."""
         check_ids(raw)
         update = Update.de_json(trim_update(as_typed_command(raw, now)), self._bot)
-        for handler in self._handlers:
+        for handler in self._handlers if command_name(raw) else self._non_command_handlers:
             check_result = handler.check_update(update)
             if check_result is not None and check_result is not False:
                 return Match(update, handler, check_result)

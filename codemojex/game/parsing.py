@@ -8,6 +8,7 @@ is kept, and that symbol is reported as unknown, with its position.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import lru_cache
 from typing import Final
 
 import regex
@@ -23,6 +24,8 @@ from codemojex.game.refusals import (
 
 MAX_CODE_POINTS: Final = 256
 
+# A guess is read several times between its routing and its admission, so the texts of a batch are parsed only once.
+_CACHED_TEXTS: Final = 256
 _MAX_SHOWN_CODE_POINTS: Final = 8
 _JOINER: Final = "\u200d"
 # Invisible characters, whitespace and list separators.
@@ -34,10 +37,11 @@ _SELECTOR_REMOVAL_TABLE = str.maketrans("", "", "\ufe0e\ufe0f")
 _EMOJI_PATTERN = regex.compile(r"\p{Emoji_Presentation}|\p{Extended_Pictographic}|\p{Regional_Indicator}")
 
 
-def split_graphemes(text: str) -> list[str]:
+@lru_cache(_CACHED_TEXTS)
+def split_graphemes(text: str) -> tuple[str, ...]:
     """Split ``text`` into grapheme clusters, dropping invisible characters and separators. Runs in linear time."""
     clusters = map(without_selectors, _CLUSTER_PATTERN.findall(_IGNORED_CHARACTERS.sub("", text)))
-    return [cluster for cluster in clusters if cluster]
+    return tuple(filter(None, clusters))
 
 
 def parse_guess(text: str, keyboard: Keyboard) -> tuple[str, ...]:
@@ -96,10 +100,11 @@ def looks_like_guess(text: str) -> bool:
     return bool(extract_emojis(text))
 
 
-def extract_emojis(text: str) -> list[str]:
-    """Return the symbols of ``text`` if all of them are emojis, otherwise an empty list."""
+@lru_cache(_CACHED_TEXTS)
+def extract_emojis(text: str) -> tuple[str, ...]:
+    """Return the symbols of ``text`` if all of them are emojis, otherwise an empty tuple."""
     graphemes = split_graphemes(text[:MAX_CODE_POINTS])
-    return graphemes if all(map(is_emoji, graphemes)) else []
+    return graphemes if all(map(is_emoji, graphemes)) else ()
 
 
 def is_emoji(cluster: str) -> bool:

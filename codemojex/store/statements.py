@@ -168,7 +168,7 @@ def rows_from_json(dialect: str, name: str, **types: TypeEngine[Any]) -> dict[st
     Args:
         types: the type of each column. Integers, text, booleans and aware datetimes are supported.
     """
-    names = tuple(types)
+    names = tuple(map(str, types))  # a column's name is a subclass of str, which is slow to serialize
     if dialect == "sqlite":
         json_rows = func.json_each(bindparam(name, type_=_Rows(names))).table_valued("value", name="given")
         values_by_name = {key: func.json_extract(json_rows.c.value, f"$[{n}]") for n, key in enumerate(names)}

@@ -35,6 +35,7 @@ from codemojex.store import schema
 from codemojex.store.engine import open_store
 from codemojex.texts.language import language
 from tests.bot.entrances import entrances
+from tests.play.makers import FAR
 from tests.support.intake import ADA, FRUIT, MISS, NEAR, REPLIED, SECRET, AdminBot, IntakeHarness, chat_of
 from tests.support.statements import round_trips, rows
 
@@ -55,9 +56,6 @@ SLOW = {
     "A friends' room is shared by people in different chats.": (
         "/invite", "/invite 0", "/invite new", "/invite out", "/invite start", "/invite {}", "/join", "/leave",
         "/leave room", "PUT api/room", "DELETE api/room", "POST api/room/games", "POST api/rooms/{code}/members",
-    ),
-    "A guess takes the next number in a shared game, which only the batched routes can give to several.": (
-        "/guess", "/guess {}",
     ),
     "These are rare, and deleting a player changes other people's games.": (
         "/privacy", "/privacy export", "/privacy forget",
@@ -84,8 +82,8 @@ def chat_visit():
     """Return the steps of a first visit, which goes on to try everything. Some type a command, and some press it."""
     keys = [f"key {key}" for key in ("0", "del", "clear", "last", "page", "hint", "0", "submit")]
     return [
-        "/start", "/start play", "reply", *keys, MISS, "/hint", "/board", "/pin 1 🍎", "/unpin", "/skip",
-        "/coach", "/coach no", "/coach yes", "/help", "/help rules", "/rules", "/rules fruit", "/ping",
+        "/start", "/start play", "reply", *keys, MISS, f"/guess {FAR}", "/hint", "/board", "/pin 1 🍎", "/unpin",
+        "/skip", "/coach", "/coach no", "/coach yes", "/help", "/help rules", "/rules", "/rules fruit", "/ping",
         WIN, "/coach {game}", "/share", "/share {game}", "/verify", "/stats game {game}", "/start c_{challenge}",
         WIN, "/new ?", "/new", "/new easy", "/new solo", "/start game_{game}", "/start new",
         *((OWN_GROUP, step) for step in ("added", "/start", "/daily post", "/daily play join", "/settings more")),

@@ -89,7 +89,7 @@ def test_a_variation_selector_does_not_change_a_symbol(selector):
 @example("\ufe0f🍎\u200d")
 @example("\u200d\u200d🍎🏽\u200d🍌")
 def test_clusters_agrees_with_wcwidth(text):
-    assert split_graphemes(text) == _reference_clusters(text)
+    assert list(split_graphemes(text)) == _reference_clusters(text)
 
 
 @pytest.mark.slow

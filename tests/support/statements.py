@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
-from unittest.mock import patch
+from unittest.mock import AsyncMock, patch
 
 from sqlalchemy import Table as SqlTable
 from sqlalchemy import event, select
 from sqlalchemy.engine.interfaces import ExecuteStyle
+from sqlalchemy.util.concurrency import await_
 
 from codemojex.store.engine import Store
+from codemojex.store.pipelining import defer
 from codemojex.store.postgres_connection import DeadlineConnection
 from codemojex.store.schema import metadata
 
@@ -34,7 +36,54 @@ def sent_by(store: Store) -> Iterator[list[tuple[str, Any]]]:
 
 @contextmanager
 def round_trips(store: Store) -> Iterator[list[int]]:
-    """Yield a list that collects the number of statements in each request to PostgreSQL, apart from COMMIT."""
+    """Yield a list that collects the number of statements in each request to PostgreSQL, apart from COMMIT.
+
+    On SQLite, it collects the requests that the same statements would take on PostgreSQL.
+    """
+    with (_requests_to_postgres if store.file is None else _simulated_requests)(store) as sizes:
+        yield sizes
+
+
+class _PipeliningSqlite:
+    """A SQLite connection whose statements wait for each other, as those of a `DeadlineConnection` do."""
+
+    def __init__(self) -> None:
+        self.connection: Any = None
+        self.defers_statements = False
+        self.sizes: list[int] = []
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.connection, name)
+
+    def wrap(self, connection: Any) -> Any:
+        self.connection = connection
+        return self
+
+    def wait_for_turn(self, *_: object) -> None:
+        if self.defers_statements:
+            await_(
+                defer([AsyncMock])
+            )  # a placeholder, since SQLite runs the statement when its call continues
+        else:
+            self.sizes.append(1)
+
+    async def send_together(self, statements: Any) -> None:
+        self.sizes.append(len(statements))
+
+
+@contextmanager
+def _simulated_requests(store: Store) -> Iterator[list[int]]:
+    engine, connection = store._engine, _PipeliningSqlite()
+    event.listen(engine, "before_cursor_execute", connection.wait_for_turn)
+    try:
+        with patch.object(engine.dialect, "get_driver_connection", connection.wrap):
+            yield connection.sizes
+    finally:
+        event.remove(engine, "before_cursor_execute", connection.wait_for_turn)
+
+
+@contextmanager
+def _requests_to_postgres(store: Store) -> Iterator[list[int]]:
     send_together, sizes = DeadlineConnection.send_together, []
 
     def record_single(

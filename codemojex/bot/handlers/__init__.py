@@ -29,9 +29,9 @@ def handlers() -> list[Handler]:
     """Return all handlers in the order in which they are tried. Only the first match is called."""
     return [
         *command_table().handlers(),
+        *guessing.handlers(),  # first of the others, because most messages are guesses
         *sharing.handlers(),
         *buttons.handlers(),
         *chats.handlers(),
         *ignored.handlers(),
-        *guessing.handlers(),
     ]

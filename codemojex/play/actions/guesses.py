@@ -235,10 +235,11 @@ def _as_emojis(message: TypedText, game: GameView, pins: Slots) -> str:
     if len(message.text) > MAX_CODE_POINTS:
         return message.text
     if looks_like_guess(message.text):
-        texts = (message.text, strip_decorations(message.text, game.keyboard))
-        return next(
-            (text for text in texts if len(split_graphemes(text)) in _valid_lengths(pins)), message.text
-        )
+        lengths = _valid_lengths(pins)
+        if len(split_graphemes(message.text)) in lengths:
+            return message.text
+        plain_text = strip_decorations(message.text, game.keyboard)
+        return plain_text if len(split_graphemes(plain_text)) in lengths else message.text
     reading = _parse_words(message, game, pins)
     if reading.unknown_words and reading.kind is not TextKind.POSSIBLE_GUESS:
         raise NotAName(reading.unknown_words, reading.suggestion)

@@ -20,6 +20,7 @@ from codemojex.play.people.players import Player, full_name
 from codemojex.play.rooms.rooms import COLUMNS, Room, RoomKind, as_room
 from codemojex.store import changes
 from codemojex.store.engine import TryAgain
+from codemojex.store.pipelining import together
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnySelect, finishes, games, members, players, rooms
@@ -197,11 +198,17 @@ def joined_room_ids(tx: Connection, player_ids: Collection[int]) -> dict[int, in
 
 def membership(tx: Connection, player_id: int) -> RoomMembership | None:
     """Return the friends' room that a player is in, with the facts that decide whether it is dormant."""
-    row = tx.execute(_SELECT_MEMBERSHIP, {"player": player_id}).one_or_none()
-    if row is None:
-        return None
-    used_at = max(at for at in (row.joined_at, row.active_at, row.played_at) if at is not None)
-    return RoomMembership(as_room(row), row.playing, used_at, paused=row.active_at == _PAUSED)
+    return together(_memberships, tx, player_id)
+
+
+def _memberships(tx: Connection, player_ids: list[int]) -> list[RoomMembership | None]:
+    found = {}
+    for row in fetch(tx, _SELECT_MEMBERSHIPS, {"players": set(player_ids)}):
+        used_at = max(at for at in (row.joined_at, row.active_at, row.played_at) if at is not None)
+        found[row.player_id] = RoomMembership(
+            as_room(row), row.playing, used_at, paused=row.active_at == _PAUSED
+        )
+    return [found.get(id) for id in player_ids]
 
 
 def active_room(tx: Connection, player_id: int, now: datetime) -> Room | None:
@@ -247,13 +254,15 @@ _SELECT_CURRENT_MEMBERS = (
     .order_by(members.c.joined_at, players.c.id)
 )
 _SELECT_FRIEND_ROOMS: AnySelect = select(*COLUMNS).where(rooms.c.kind == RoomKind.LINK)
-_SELECT_JOINED_ROOM = _SELECT_FRIEND_ROOMS.join(members, members.c.room_id == rooms.c.id).where(
-    members.c.player_id == bindparam("player"), _IS_CURRENT_MEMBER
+_SELECT_JOINED_ROOMS = _SELECT_FRIEND_ROOMS.join(members, members.c.room_id == rooms.c.id).where(
+    _IS_CURRENT_MEMBER
 )
+_SELECT_JOINED_ROOM = _SELECT_JOINED_ROOMS.where(members.c.player_id == bindparam("player"))
 _SELECT_JOINED_ROOM_IDS = select(members.c.player_id, members.c.room_id).where(
     in_list(members.c.player_id, "players"), _IS_CURRENT_MEMBER
 )
-_SELECT_MEMBERSHIP = _SELECT_JOINED_ROOM.add_columns(
+_SELECT_MEMBERSHIPS = _SELECT_JOINED_ROOMS.where(in_list(members.c.player_id, "players")).add_columns(
+    members.c.player_id,
     members.c.joined_at,
     members.c.active_at,
     exists().where(games.c.room_id == rooms.c.id, games.c.state == IS_OPEN).label("playing"),
