@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Container, Mapping
+from typing import get_args
 from urllib.parse import urlencode
 
 from ..ids import is_valid
@@ -68,7 +69,16 @@ async def answer(history: History, counted: CountedJobs, request: Request) -> An
     body = await _render_tab(history, counted, queue, tab, request, sample)
     if body is None:
         return not_found("Page not found.")
-    return Page(name, join(pages.queues.head(name, tab, sample), body))
+    is_filtered = request.query.get("task") or request.query.get("lane")
+    is_live = not (is_filtered and _list_size(tab, sample) > LIVE_SEARCH_JOBS)
+    return Page(name, join(pages.queues.head(name, tab, sample), body), live=is_live)
+
+
+def _list_size(tab: str, sample: Snapshot) -> int:
+    """Return the number of jobs that a tab lists when it is not filtered."""
+    return (
+        getattr(sample.counts, "waiting" if tab == "pending" else tab) if tab in get_args(ListedState) else 0
+    )
 
 
 async def _search(history: History, words: str) -> Page:
@@ -139,7 +149,7 @@ async def _job_list(
     task, lane = query.get("task", ""), _chosen_lane(query)
     selection = Selection(task, query.get("error", ""), lane=lane) if task or lane else None
     before = query.get("before") or query.get("after", "")
-    size = getattr(sample.counts, "waiting" if state == "pending" else state)
+    size = _list_size(state, sample)
 
     async def groups() -> Html:
         return pages.dead_letters.groups(

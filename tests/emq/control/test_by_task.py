@@ -253,6 +253,8 @@ async def test_a_long_count_follows_the_page_and_is_not_repeated_by_a_refresh(jo
     assert [label for label, _ in forms(page)] == ["Requeue 4"] * 2
     assert "This part is not live" in page.body
     assert forms(await site.answer(Request(path, {"wait": "1"}, refresh=True))) == []
+    assert page.live
+    assert not (await site.answer(Request(path, {"task": "mail"}))).live
 
 
 @pytest.mark.usefixtures("incident")
