@@ -39,6 +39,7 @@ class Reader(NamedTuple):
         part: returns the reader of a list's item by its index, of a dict's value by its key, or of a dict's `KEYS`.
         yielded_types: those of its ``json_types`` that it leaves to any other member of a union that accepts them.
         enums: the enums whose members its annotation names.
+        kept_types: those of its ``json_types`` that it returns unchanged, so that a collection need not call it.
     """
 
     json_types: Collection[type]
@@ -46,6 +47,7 @@ class Reader(NamedTuple):
     part: Callable[[Any], Reader] = lambda _: ANY_READER
     yielded_types: Collection[type] = ()
     enums: tuple[type, ...] = ()
+    kept_types: frozenset[type] = frozenset()
 
     def __call__(self, json_value: object) -> Any:
         """Return the converted value. A mismatch can raise any exception, because dataclasses may validate."""
@@ -79,7 +81,7 @@ class Parameters:
                 if self.is_record:
                     raise Mismatch(f"it has a key that is not one of its fields ({', '.join(readers):.200})")
                 raise Mismatch(f"{name!r:.60} is unexpected")
-            json_types, read, _, _, _ = readers[name]
+            json_types, read, _, _, _, _ = readers[name]
             try:
                 # This runs for every argument of every job, so skip `Reader.__call__` unless the type is wrong.
                 values[name] = read(value) if type(value) in json_types else readers[name](value)
@@ -154,15 +156,19 @@ def _text_reader(name: str, parse: Callable[[str], object], *other_types: type) 
     return Reader([str, *other_types], read)
 
 
-ANY_READER: Reader = Reader(JSON_TYPES, lambda json_value: json_value)
+def _keeping(*json_types: type) -> Reader:
+    return Reader(json_types, lambda json_value: json_value, kept_types=frozenset(json_types))
+
+
+ANY_READER: Reader = _keeping(*JSON_TYPES)
 _SCALARS: dict[object, Reader] = {
     Any: ANY_READER,
     object: ANY_READER,
-    type(None): Reader([type(None)], lambda json_value: json_value),
-    bool: Reader([bool], bool),
-    int: Reader([int], int),
-    float: Reader([float, int], float),
-    str: Reader([str], str),
+    type(None): _keeping(type(None)),
+    bool: _keeping(bool),
+    int: _keeping(int),
+    float: Reader([float, int], float, kept_types=frozenset([float])),
+    str: _keeping(str),
     bytes: _text_reader("bytes", partial(b64decode, validate=True)),
     datetime: _text_reader("a datetime", datetime.fromisoformat, ZonedText),
     date: _text_reader("a date", date.fromisoformat),
@@ -219,7 +225,11 @@ def _reader(annotation: Any, scope: _Scope) -> Reader:
     origin = get_origin(annotation) or annotation
     if origin is typing.Annotated:
         inner, validate = _reader(type_args[0], scope), scope.validator_of(annotation)
-        return inner._replace(read=lambda json_value: validate(inner.read(json_value))) if validate else inner
+        if validate is None:
+            return inner
+        return inner._replace(
+            read=lambda json_value: validate(inner.read(json_value)), kept_types=frozenset()
+        )
     if origin in _QUALIFIERS:
         return _reader(type_args[0], scope)
     if origin in _SCALARS:
@@ -231,20 +241,25 @@ def _reader(annotation: Any, scope: _Scope) -> Reader:
     if origin in _COLLECTIONS or (origin is tuple and (not type_args or type_args[1:] == (...,))):
         make: Callable[[Any], object] = _COLLECTIONS.get(origin, tuple)
         item = _reader(type_args[0] if type_args else Any, scope)
-        return Reader(
-            [list],
-            make if item is ANY_READER else lambda items: make([item(each) for each in items]),
-            lambda _: item,
-        )
+        are_kept = item.kept_types.issuperset
+
+        def read_items(items: list[object]) -> object:
+            return make(items if are_kept(map(type, items)) else [item(each) for each in items])
+
+        return Reader([list], make if item is ANY_READER else read_items, lambda _: item)
     if origin is tuple:
         return _tuple_reader([_reader(element, scope) for element in type_args])
     if origin in (dict, abc.Mapping) and (not type_args or type_args[0] is str):
         key, item = (_SCALARS[str], _reader(type_args[1], scope)) if type_args else (ANY_READER, ANY_READER)
-        return Reader(
-            [dict],
-            dict if item is ANY_READER else lambda members: {name: item(members[name]) for name in members},
-            lambda name: key if name is KEYS else item,
-        )
+        are_kept = item.kept_types.issuperset
+
+        def read_members(members: dict[str, object]) -> object:
+            if are_kept(map(type, members.values())):
+                return members
+            return {name: item(members[name]) for name in members}
+
+        read = dict if item is ANY_READER else read_members
+        return Reader([dict], read, lambda name: key if name is KEYS else item)
     if isinstance(annotation, type) and (is_dataclass(annotation) or typing.is_typeddict(annotation)):
         if scope.records is not None:
             return _record_reader(annotation, scope)
@@ -300,6 +315,7 @@ def _union_reader(readers: Collection[Reader]) -> Reader:
         lambda key: by_type[list if type(key) is int else dict].part(key),
         yielded.keys(),
         tuple(enum for member in readers for enum in member.enums),
+        frozenset(kind for kind, member in by_type.items() if kind in member.kept_types),
     )
 
 
