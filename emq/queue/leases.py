@@ -2,19 +2,35 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import compress
+from typing import NamedTuple
 
 from ..connection.resp import Call, Reply, checked
 from ..durations import Milliseconds
 from ..ids import gate, surely_valid
-from ..keys import Keyspace
 from ..results import Claim, Held
 from ..scripts import script
 from .batches import Source, claim_from, extend_all
 from .core import MOVE_SLICE, QueueCore
 from .tokens import about, format_token, format_tokens, id_token_pairs, require_job, split_held_jobs
 from .validation import encode_payload, positive_ms, require_positive
+
+_CHECKPOINT_SLICE = 100
+_CHECKPOINT_SLICE_BYTES = 100_000
+
+
+class Checkpoint(NamedTuple):
+    """One job's arguments of lua/checkpoint.lua."""
+
+    id: str
+    token: str
+    data: bytes
+
+    @classmethod
+    def of(cls, id: str, token: int, data: str | bytes) -> Checkpoint:
+        """Validate and encode the arguments."""
+        return cls(gate(id), format_token(token), encode_payload(data))
 
 
 class Leases(QueueCore):
@@ -75,9 +91,24 @@ class Leases(QueueCore):
 
         Source: lua/checkpoint.lua
         """
-        call = checkpoint_call(self._keys, id, token, data, lease_ms)
-        (reply,) = await self._conn.flush(script("checkpoint"), [call])
+        (reply,) = await self._store_checkpoints([Checkpoint.of(id, token, data)], lease_ms)
         require_checkpoint(id, reply)
+
+    async def _store_checkpoints(
+        self, checkpoints: Sequence[Checkpoint], lease_ms: Milliseconds, marks: bool = False
+    ) -> list[Reply]:
+        """Store checkpoints with few calls of the script, and return a reply for each; see `require_checkpoint`."""
+        keys, head = (self._keys.active, self._keys.base), (positive_ms(lease_ms, "lease_ms"), int(marks))
+        slices = list(_sliced(checkpoints))
+        calls: list[Call] = [
+            (keys, (*head, *(word for checkpoint in each for word in checkpoint))) for each in slices
+        ]
+        replies = await self._conn.flush(script("checkpoint"), calls)
+        return [
+            verdict
+            for each, reply in zip(slices, replies, strict=True)
+            for verdict in (reply if isinstance(reply, list) else [reply] * len(each))
+        ]
 
     async def restore(self, id: str) -> bytes | None:
         """Return a job's last checkpoint, or ``None`` if it has none or is gone.
@@ -142,12 +173,16 @@ class Leases(QueueCore):
         return claims
 
 
-def checkpoint_call(
-    keys: Keyspace, id: str, token: int, data: str | bytes, lease_ms: Milliseconds, marks: bool = False
-) -> Call:
-    """Return the keys and arguments of lua/checkpoint.lua."""
-    args = (id, format_token(token), positive_ms(lease_ms, "lease_ms"), encode_payload(data), int(marks))
-    return (keys.active, keys.job(id), keys.base), args
+def _sliced(checkpoints: Sequence[Checkpoint]) -> Iterator[list[Checkpoint]]:
+    """Divide checkpoints into calls. A large one gets its own, so that a server which refuses it stores the others."""
+    current, size = list[Checkpoint](), 0
+    for checkpoint in checkpoints:
+        size += len(checkpoint.data)
+        if current and (size > _CHECKPOINT_SLICE_BYTES or len(current) == _CHECKPOINT_SLICE):
+            yield current
+            current, size = [], len(checkpoint.data)
+        current.append(checkpoint)
+    yield current
 
 
 def require_checkpoint(id: str, reply: Reply) -> None:

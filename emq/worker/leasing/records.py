@@ -11,14 +11,12 @@ from typing import Any, TypeVar
 from ... import sync
 from ...app.job import JobRecords
 from ...app.lease import Lease
-from ...connection.resp import Call, Reply
+from ...connection.resp import Reply
 from ...errors import EmqError, Gone, LeaseLost, NotActive, Stale
-from ...keys import Keyspace
 from ...limits import note
 from ...queue.jobs import Queue
-from ...queue.leases import checkpoint_call, require_checkpoint
+from ...queue.leases import Checkpoint, require_checkpoint
 from ...results import Children
-from ...scripts import script
 from ...support.background import current_loop
 from ...support.batcher import Batcher
 from ...support.clock import now
@@ -42,9 +40,10 @@ class ServerRecords(JobRecords):
             queue.conn.url, remember_ms=queue.conn.remember_ms
         )  # connects on first use
         self._lease_ms = lease_ms
-        self._keys = Keyspace(queue.name)
         self._notes = NoteWriter()
-        self._checkpoints = Batcher[Call, Reply](partial(queue.conn.flush, script("checkpoint")))
+        self._checkpoints = Batcher[Checkpoint, Reply](
+            partial(queue._store_checkpoints, lease_ms=lease_ms, marks=True)
+        )
 
     @property
     def queue(self) -> str:
@@ -83,8 +82,8 @@ class ServerRecords(JobRecords):
         sent_at, lease_s = now(), self._lease_ms / 1000
         lease.progress_at = sent_at
         async with self._require_lease(lease):
-            call = checkpoint_call(self._keys, lease.id, lease.token, data, self._lease_ms, marks=True)
-            require_checkpoint(lease.id, await self._checkpoints.submit(call))
+            reply = await self._checkpoints.submit(Checkpoint.of(lease.id, lease.token, data))
+            require_checkpoint(lease.id, reply)
         lease.renew(sent_at + lease_s, sent_at + lease_s / 3)
 
     async def restore(self, lease: Lease) -> bytes | None:

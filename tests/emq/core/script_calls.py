@@ -184,7 +184,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("repeat_fire", "Repeats.fire", 1, lambda jobs, _: fire(jobs)),
     ("extend_lock", "Queue.extend_lock", 1, lambda jobs, _: jobs.extend_lock(ID, 1, 5)),
     ("extend_locks", "Queue.extend_locks", [], lambda jobs, _: jobs.extend_locks([(ID, 1), (ID, 1)], 5)),
-    ("checkpoint", "Queue.checkpoint", 1, lambda jobs, _: jobs.checkpoint(ID, 1, b"", 5)),
+    ("checkpoint", "Queue.checkpoint", [1], lambda jobs, _: jobs.checkpoint(ID, 1, b"", 5)),
     ("delay", "Queue.delay", 1, lambda jobs, _: jobs.delay(ID, 1, delay_ms=5)),
     ("delay", "Queue.defer", 1, lambda jobs, _: jobs.defer(ID, 1, delay_ms=5)),
     ("vacate", "Queue.vacate", 1, lambda jobs, _: jobs.vacate([(ID, 1, GROUP)] * 2)),

@@ -169,7 +169,8 @@ async def test_method_sends_the_keys_and_arguments_in_the_script_header(
     }
     if owner == "NodeKeeper":
         named["nodes"], named["base"] = NODE_KEYS
-    items = {"enqueue": 1, "complete": 1, "deliver": 1, "keep": 1 + FIRST_REQUEST_CANDIDATES}.get(method, 2)
+    items = 1 if method in ("enqueue", "complete", "deliver", "checkpoint") else 2
+    items = 1 + FIRST_REQUEST_CANDIDATES if method == "keep" else items
     items = 0 if verb == "recount" else items
     items = deaths.BATCH_SIZE if owner == "deaths" else items
     assert ran == verb
