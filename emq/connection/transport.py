@@ -22,6 +22,7 @@ from .delivery import Delivery
 from .eviction import EvictionGuard
 from .frames import Frames, LazySequence, large_indexes
 from .large import SplitDelivery
+from .lingering import Lingering
 from .migration import longest_wait_s
 from .native import Executor, NativeSupport, Wire, is_missing, on_each_primary, resend_missing_calls
 from .nodes import NodeKeeper
@@ -90,6 +91,7 @@ class Transport:
         self._loop = asyncio.get_running_loop()
         self._pool = Pool(limit)
         self._eviction = EvictionGuard(topology)
+        self._lingering = Lingering()
         self._node: NodeKeeper | None = None
         self._closed = False
 
@@ -336,6 +338,7 @@ class Transport:
         self._pool.close()
         node, self._node = self._node, None
         try:
+            await self._lingering.close()
             await self._eviction.close()
             if node is not None:
                 await node.release()

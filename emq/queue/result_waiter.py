@@ -8,10 +8,10 @@ from collections.abc import AsyncIterator
 
 from ..connection.resp import Reply
 from ..connection.transport import Transport
-from ..errors import Cancelled, Died, Gone
+from ..errors import Cancelled, Closed, Died, Gone
 from ..keys import Keyspace
 from ..scripts import script
-from ..support.background import cancel_and_wait, start_task, wait_at_most
+from ..support.background import start_task, wait_at_most
 from .events import Events
 from .running_job import require_other_queue
 
@@ -23,7 +23,8 @@ class ResultWaiter:
     """Waits for jobs to end. An event only triggers a check; the outcome is always read from the stored job.
 
     Args:
-        conn: an open connector. One more connection is open while any caller is waiting.
+        conn: an open connector. One more connection is open while any caller is waiting, and for two seconds
+            afterwards.
         queue: the queue's name.
     """
 
@@ -80,23 +81,23 @@ class ResultWaiter:
 
     @contextlib.asynccontextmanager
     async def _subscribed(self, id: str) -> AsyncIterator[asyncio.Event]:
-        """Yield a flag that is set on each event for job ``id``. The first waiter subscribes; the last unsubscribes."""
-        wakeup = asyncio.Event()
-        self._wakeups_by_job.setdefault(id, set()).add(wakeup)
-        if self._listener is None:
+        """Yield a flag that is set on each event for job ``id``."""
+        if not (self._wakeups_by_job or self._conn._lingering.reclaim(self._listener)):
             self._listening = asyncio.Event()
             self._listener = start_task(self._listen(self._listening))
+        wakeup = asyncio.Event()
+        self._wakeups_by_job.setdefault(id, set()).add(wakeup)
         try:
             yield wakeup
         finally:
             self._wakeups_by_job[id].remove(wakeup)
             if not self._wakeups_by_job[id]:
                 del self._wakeups_by_job[id]
-            if not self._wakeups_by_job:
-                listener, self._listener = self._listener, None
-                await cancel_and_wait(listener)
+            if self._listener and not self._wakeups_by_job:
+                self._conn._lingering.keep(self._listener)
 
     async def _listen(self, ready: asyncio.Event) -> None:
-        async for event in self._events.listen(ready=ready):
-            for wakeup in self._wakeups_by_job.get(event.job, ()):
-                wakeup.set()
+        with contextlib.suppress(Closed):  # each waiter gets this error from its own next request
+            async for event in self._events.listen(ready=ready):
+                for wakeup in self._wakeups_by_job.get(event.job, ()):
+                    wakeup.set()

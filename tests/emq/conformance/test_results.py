@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 
 import pytest
 
@@ -10,6 +11,7 @@ import emq
 from emq.errors import Died
 from emq.keys import Keyspace
 from emq.queue import result_waiter
+from emq.support.background import cancel_and_wait
 from tests.emq.core.makers import Maker, ids
 from tests.emq.lanes.consistency import A
 from tests.support.waiting import running, until
@@ -72,7 +74,29 @@ async def test_result_falls_back_to_polling_if_no_event_arrives(
     assert await waits == b"quietly"
 
 
-async def test_result_waiters_share_one_subscription_and_close_it(conn: emq.Connector, queue: str) -> None:
+async def test_only_the_latest_subscription_lingers_and_closing_ends_it(
+    conn: emq.Connector, queue: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("emq.connection.lingering.LINGER_S", 3_600)
+    tasks_before = asyncio.all_tasks()
+
+    async with emq.connect(conn.url) as own:
+        for name in (f"{queue}.earlier", queue):
+            jobs = own.queue(name)
+            await jobs.enqueue(id := emq.mint("JOB"), "x")
+            wait = asyncio.create_task(jobs.result(id))
+            await until(partial(_listeners, conn, name))
+            await cancel_and_wait(wait)
+        await until(lambda: _listeners(conn, f"{queue}.earlier"), holds=lambda count: count == 0)
+        assert await _listeners(conn, queue) == 1
+
+    assert asyncio.all_tasks() <= tasks_before
+
+
+async def test_result_waiters_share_one_subscription_and_close_it(
+    conn: emq.Connector, queue: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("emq.connection.lingering.LINGER_S", 0.01)
     jobs, some = conn.queue(queue), ids(20)
     await jobs.enqueue_many([(id, "x") for id in some])
     waits = [asyncio.create_task(jobs.result(id)) for id in some]
