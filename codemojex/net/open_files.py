@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import contextlib
-import sys
 from dataclasses import astuple, dataclass
+
+from emq.support.open_files import allow_open_files
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,18 +35,4 @@ class FileShares:
 
 def file_shares() -> FileShares:
     """Raise the soft limit on open files as far as needed and allowed, and return this process's shares."""
-    if sys.platform == "win32":
-        return FileShares()
-    import resource
-
-    needed_files = sum(astuple(FileShares()))
-    limits = resource.getrlimit(resource.RLIMIT_NOFILE)
-    files, ceiling = (
-        needed_files if limit == resource.RLIM_INFINITY else min(limit, needed_files) for limit in limits
-    )
-    while files < ceiling:
-        with contextlib.suppress(ValueError, OSError):
-            resource.setrlimit(resource.RLIMIT_NOFILE, (ceiling, limits[1]))
-            return FileShares.of(ceiling)
-        ceiling //= 2  # try a lower limit, because macOS allows fewer files than it reports
-    return FileShares.of(files)
+    return FileShares.of(allow_open_files(sum(astuple(FileShares()))))

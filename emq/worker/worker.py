@@ -33,6 +33,7 @@ from .integrations import django_state, flask_contexts, sentry
 from .integrations.database_pools import adapt_sqlalchemy_pools
 from .leasing.lease_gate import LeaseGate
 from .leasing.lease_keeper import LeaseKeeper
+from .leasing.lease_thread import shared_thread
 from .leasing.records import ServerRecords
 from .options import CONCURRENCY, WorkerOptions
 from .policy import Policies
@@ -42,7 +43,7 @@ from .running.cancellations import watch_cancellations
 from .running.dispatcher import Dispatcher, Work
 from .running.finishing import Finishing
 from .running.health import Stuck, has_stuck_handler
-from .running.loop_guard import LoopGuard
+from .running.loop_guard import Deputy
 from .settling.completer import Completer
 from .settling.death_reporter import DeathReporter
 from .upkeep.declarer import Declarer
@@ -170,6 +171,7 @@ class Worker:
         self._claim_reply_lost = False
         self._claiming: asyncio.Task[tuple[list[Claim], int | None]] | None = None
         self._claimed_count = 0
+        self._has_asked = asyncio.Event()  # set once the server has answered a claim
         self._has_claimed = asyncio.Event()
         self._first_sources: Iterator[Literal["lanes", "pending"]] = itertools.cycle(("lanes", "pending"))
         self._rate_limit_wait_s: float | None = None  # seconds until a rate limit allows the next claim
@@ -177,7 +179,7 @@ class Worker:
         self._helper_error: BaseException | None = None
         self._grace_timeout: asyncio.Timeout | None = None
         self._grace_s = math.inf
-        self._guard: LoopGuard | None = None
+        self._deputy: Deputy | None = None
         self._ended_stuck = False
         self._ended = asyncio.Event()
 
@@ -216,7 +218,7 @@ class Worker:
         after its timeout. A server outage or a long job does not count. Python cannot stop such code, so replace the
         process; ``emq work`` does that automatically. The worker itself never ends its process.
         """
-        if self._guard is not None and self._guard.is_stuck:
+        if (deputy := self._deputy) is not None and deputy.is_stuck:
             return Stuck.LOOP
         if self._ended_stuck or has_stuck_handler(self._dispatcher, self._options.lease_ms):
             return Stuck.HANDLER
@@ -273,14 +275,12 @@ class Worker:
 
     async def _serve(self, until_empty: bool) -> None:
         enable_loggers()
-        self._guard = guard = LoopGuard(
-            self._queue, self._options.lease_ms, self._dispatcher, self._completer
-        )
+        self._deputy = deputy = Deputy(self._queue, self._options.lease_ms, self._dispatcher, self._completer)
         gate = LeaseGate(self._queue.name, self._retries, self._dispatcher.changed)
         permissions = PermissionCheck(self._queue, self._dispatcher.changed)
         heartbeat = self._make_heartbeat()
         adapt_sqlalchemy_pools(self._outbox_relay.store if self._outbox_relay else None)
-        watches = [guard.watch, gate.watch, heartbeat.run, warn_of_limitation]
+        watches = [deputy.watch, gate.watch, heartbeat.run, warn_of_limitation]
 
         async def watch_from_keeper(connect: Callable[[], Awaitable[Queue]]) -> None:
             await asyncio.gather(*(watch(connect) for watch in watches), return_exceptions=True)
@@ -289,7 +289,8 @@ class Worker:
             await permissions.answered.wait()
             await self._declarer.when_ready(self._maintenance.run)
 
-        self._keeper.start(guard, watch_from_keeper)
+        deputy.guard.add(deputy)
+        self._keeper._start_on(shared_thread(), deputy, watch_from_keeper)
         parts = (
             self._declarer,
             self._ownership,
@@ -310,7 +311,8 @@ class Worker:
                 self._ended_stuck = self.stuck is Stuck.HANDLER
                 await self._release_remaining()
             finally:
-                self._guard = None
+                self._deputy = None
+                deputy.guard.remove(deputy)
                 await self._stop_helpers([*helpers, self._claiming] if self._claiming else helpers)
                 await heartbeat.finish(self._queue)
         if self._helper_error is not None:
@@ -485,13 +487,13 @@ class Worker:
             return True
         self._rate_limit_wait_s = None if wait_ms is None else wait_ms / 1000
         self._claim_reply_lost = False
+        self._has_asked.set()
         self._waiting.answered_at = time.monotonic()
         self._dispatcher.prefetch.record_round_trip(self._waiting.answered_at - leased_at)
         self._retries.succeeded("claiming")
         self._dispatch(own_claims, leased_at)
-        if len(own_claims) < len(
-            claims
-        ):  # left jobs take no slot, so nothing else would slow down the claims
+        if len(own_claims) < len(claims):
+            # The jobs that were left take no slot, so nothing else would slow down the claims.
             await self._completer.drained(max_flushes=2)
         return bool(claims)
 
@@ -500,7 +502,8 @@ class Worker:
             self._claimed_count += len(claims)
             self._dispatcher.dispatch(claims, leased_at, start=not self._stopping.is_set())
             self._has_claimed.set()
-            cast(LoopGuard, self._guard).wake()
+            deputy = cast(Deputy, self._deputy)
+            deputy.guard.wake(deputy)
 
     async def _wait_for_work(self, max_s: float | None = None) -> bool:
         """Wait for a wake token, a few ticks, ``max_s`` or ``stop()``. Return whether a token arrived."""

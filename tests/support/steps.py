@@ -44,28 +44,40 @@ async def age_on_server(jobs: emq.Queue, seconds: float) -> None:
 
 def block_for(worker: Worker, seconds: float) -> None:
     """Block the worker's event loop until its keeper and its guard have acted as if that had lasted so long."""
-    guard, steps = worker._guard, math.ceil(seconds / (worker._options.lease_ms / 3_000))
+    deputy, steps = worker._deputy, math.ceil(seconds / (worker._options.lease_ms / 3_000))
+    guard, act = deputy.guard, deputy._act_for_loop
+
+    async def watched_act(*args: object) -> None:
+        await act(*args)
+        acted_on.append(args[-1])
 
     def wait_for_guard() -> None:
-        for _ in range(2):  # it has acted on one sample when it takes the next
-            eventually(lambda since=time.monotonic(): guard._sampled_at > since)  # noqa: B008
+        for _ in range(2):
+            eventually(lambda since=time.monotonic(): guard.sampled_at > since)  # noqa: B008
 
     def age_guard() -> None:
-        guard._pinged_at -= seconds
-        guard._sampled_at -= seconds
-        guard._blocker_since -= seconds
+        guard.pinged_at -= seconds
+        guard.sampled_at -= seconds
+        guard.blocker_since -= seconds
         for call in worker._dispatcher.running:
             call.started_at -= seconds
         was_aged.append(True)
 
     was_aged: list[bool] = []
-    with patch.object(loop_guard, "SAMPLE_INTERVAL_S", 0.001):
+    acted_on: list[float] = []
+    with (
+        patch.object(loop_guard, "SAMPLE_INTERVAL_S", 0.001),
+        patch.object(deputy, "_act_for_loop", watched_act),
+    ):
         wait_for_guard()
         for _ in range(steps):
             eventually(_wake_keeper(worker, _older_by(seconds / steps)))
-        call_on(worker._keeper._renewer._loop, age_guard)
+        blocked_s = guard.blocked_s + seconds
+        call_on(worker._keeper._renewer.errand.loop, age_guard)
         eventually(lambda: was_aged)
         wait_for_guard()
+        if blocked_s >= loop_guard.BLOCKED_THRESHOLD_S:
+            eventually(lambda: acted_on and acted_on[-1] >= blocked_s)
 
 
 def age_calls(worker: Worker, seconds: float) -> None:
@@ -107,5 +119,5 @@ def _wake_keeper(holder: Worker | LeaseKeeper, change: Callable[[Lease], None]) 
         renewer._wakeup.set()
         failed_before.append(keeper.failed)
 
-    call_on(renewer._loop, wake)
+    call_on(renewer.errand.loop, wake)
     return lambda: bool(failed_before) and (table._wake_at > now() or keeper.failed > failed_before[0])

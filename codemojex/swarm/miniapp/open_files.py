@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import resource
-
 from codemojex.config.settings import BadSettings
+from emq.support.open_files import allow_open_files
 
 _FILES_PER_PLAYER = 2  # an event stream, and a request in flight
 _OTHER_FILES = 256
@@ -17,13 +16,8 @@ def allow_connections(players: int) -> None:
         BadSettings: the system does not allow that many.
     """
     required_files = _FILES_PER_PLAYER * players + _OTHER_FILES
-    soft_limit, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if soft_limit == resource.RLIM_INFINITY or soft_limit >= required_files:
-        return
-    try:
-        resource.setrlimit(resource.RLIMIT_NOFILE, (required_files, hard_limit))
-    except (ValueError, OSError):
+    if (allowed_files := allow_open_files(required_files)) < required_files:
         raise BadSettings(
             f"--miniapp with {players:,} players needs {required_files:,} open files, but the limit cannot be "
-            f"raised that far from {soft_limit:,}. Raise the hard limit (`ulimit -Hn`), or lower --players."
-        ) from None
+            f"raised that far from {allowed_files:,}. Raise the hard limit (`ulimit -Hn`), or lower --players."
+        )

@@ -11,7 +11,7 @@ from typing import Any, TypeAlias
 from ...errors import EmqError
 from ...monitoring.metrics import Metric, of_queue, of_worker
 from ...queue.jobs import Queue
-from ...support.background import start_task
+from ...support.background import start_task, wait_at_most
 from ...worker.running.health import Stuck
 from ...worker.worker import Worker
 
@@ -19,6 +19,12 @@ COUNTED_STATS = ("claimed", "completed", "retried", "dead")
 
 RECHECK_INTERVAL_S = 0.25
 """How often a drained queue is checked for new jobs while another queue is busy."""
+
+MAX_STARTING = 16
+"""How many workers start at once. If hundreds did, their connections would wait for each other until they timed out."""
+
+MAX_START_S = 1.0
+"""A worker stops counting as starting after this long, so that a queue that stalls does not hold back the others."""
 
 Totals: TypeAlias = dict[str, Counter[str]]
 """For each queue, the number of jobs by outcome."""
@@ -38,6 +44,7 @@ class WorkerGroup:
         self._make_worker = make_worker
         self._workers: dict[str, Worker] = {}
         self._busy_queues: set[str] = set()
+        self._starts = asyncio.Semaphore(MAX_STARTING)
         self._has_progressed = True
         self.is_stopping: bool = False
 
@@ -107,13 +114,18 @@ class WorkerGroup:
                 await self._run_worker(queue, until_empty=True)
 
     async def _run_worker(self, queue: Queue, *, until_empty: bool) -> None:
+        await self._starts.acquire()
         if self.is_stopping:
+            self._starts.release()
             return
         worker = self._workers[queue.name] = self._make_worker(queue)
+        starting = start_task(wait_at_most(MAX_START_S, worker._has_asked))
+        starting.add_done_callback(lambda _: self._starts.release())
         self._busy_queues.add(queue.name)
         try:
             await worker.run(until_empty=until_empty)
         finally:
+            starting.cancel()
             self._busy_queues.discard(queue.name)
             self._has_progressed |= worker._has_progressed
             self.totals[queue.name].update({name: getattr(worker.stats, name) for name in COUNTED_STATS})

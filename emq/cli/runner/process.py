@@ -20,11 +20,12 @@ from ...monitoring.metrics import Metric
 from ...queue.jobs import Queue
 from ...results import described
 from ...support.background import start_task
+from ...support.open_files import allow_open_files
 from ...support.output import escape_unencodable, outlive_terminal, print_promptly
 from ...sync.direct import one_line_per_producer
 from ...worker import interruptions
 from ...worker.integrations.django_caches import refuse_shared_cache
-from ...worker.options import WorkerOptions
+from ...worker.options import CONCURRENCY, WorkerOptions
 from ...worker.running.finishing import Finishing
 from ...worker.slots import has_busy_threads
 from ...worker.upkeep.permissions import require_permissions
@@ -38,6 +39,9 @@ from .loading import apply_workload, check_queues, load_handler, load_options
 from .retirement import Retirement
 from .shutdown import Shutdown, exit_now, restore_default_signals
 from .watchdog import Watchdog
+
+_CONNECTIONS_PER_QUEUE = 2
+_OTHER_FILES = 32
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -66,6 +70,7 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
     check_batch_flag(config, handler)
     config = apply_workload(config, Workload.of(handler), has_url_variable)
     Workload.of(handler).log_setup()
+    _allow_files(len(config.queues), options.concurrency or CONCURRENCY)
     if config.shows_jobs and not (jobs_log := logging.getLogger("emq.jobs")).level:
         jobs_log.setLevel(logging.DEBUG)
     shutdown = Shutdown(
@@ -94,6 +99,16 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
         interruptions.recognizing(reruns_single_attempts=config.rerun_interrupted),
     ):
         return asyncio.run(main())
+
+
+def _allow_files(queues: int, concurrency: int) -> None:
+    """Raise the limit on open files, so that it covers each queue's connections, and a few files for each job."""
+    needed = _OTHER_FILES + _CONNECTIONS_PER_QUEUE * queues
+    if (allowed := allow_open_files(needed + 4 * concurrency * queues)) < needed:
+        raise EmqError(
+            f"a worker of {queues:,} queues needs {needed:,} open files, but the system allows {allowed:,}; "
+            "raise the hard limit (ulimit -Hn, or LimitNOFILE under systemd), or divide the queues among more workers"
+        )
 
 
 def _extra_shutdown_s(config: Config, options: WorkerOptions) -> float:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
 import math
 import threading
@@ -26,6 +25,7 @@ from ...support.background import call_on, cancel_and_wait, current_loop, wait_a
 from ...support.clock import now
 from ..failing_steps import FailingSteps
 from ..options import LEASE_MS
+from .lease_thread import LeaseThread
 from .records import mark_cancelled
 
 log: logging.Logger = logging.getLogger("emq.leases")
@@ -124,7 +124,6 @@ class LeaseTable:
 __all__ = ["Lease", "LeaseKeeper"]
 
 STOP_TIMEOUT_S = 5.0
-_POLL_INTERVAL_S = 0.005
 
 Guard: TypeAlias = Callable[[Queue, Sequence[Lease]], Awaitable[Sequence[Lease]]]
 """A hook that runs on the keeper's thread before each extension, and returns the leases to stop extending."""
@@ -163,7 +162,7 @@ class LeaseKeeper:
         self._wire: Wire = wire
         self._lease_ms = lease_ms
         self._lease_table = LeaseTable(lease_ms / 1000)
-        self._renewer: _RenewalThread | None = None
+        self._renewer: _Renewer | None = None
         self._calls_by_executor: dict[Executor, int] = {"native": 0, "scripts": 0}
         self._steps = FailingSteps(lease_ms)
         self.failed: int = 0
@@ -206,30 +205,33 @@ class LeaseKeeper:
                 tracked lease is extended.
             watch: a coroutine function that runs on the keeper's thread until the keeper stops.
         """
+        self._start_on(LeaseThread(), guard, watch)
+
+    def _start_on(self, thread: LeaseThread, guard: Guard | None, watch: Watch | None) -> None:
+        """Start on a thread that may be shared. The connection is not, so a stalled queue delays no other."""
         if self._renewer is None:
-            self._renewer = _RenewalThread(self, self._lease_table, self._lease_ms, guard, watch)
+            self._renewer = _Renewer(self, self._lease_table, self._lease_ms, guard, watch, thread)
 
     def stop(self) -> None:
         """Stop the thread and close its connection, blocking briefly. Tracked leases then expire."""
         renewer, self._renewer = self._renewer, None
         if renewer is not None:
-            renewer.signal()
-            renewer.thread.join(STOP_TIMEOUT_S)
+            renewer.errand.cancel()
+            renewer.errand.thread.join(STOP_TIMEOUT_S)
 
     def signal(self) -> None:
         """Tell the thread to stop, without waiting. Call :meth:`stopped` or :meth:`stop` afterwards."""
         if self._renewer is not None:
-            self._renewer.signal()
+            self._renewer.errand.cancel()
 
     async def stopped(self, within_s: Duration = STOP_TIMEOUT_S) -> None:
         """Wait up to ``within_s`` seconds for the keeper's thread to end.
 
-        This method polls, so it neither blocks the event loop nor occupies a thread of the loop's executor.
+        This method neither blocks the event loop nor occupies a thread of the loop's executor.
         """
         renewer, self._renewer = self._renewer, None
-        deadline = time.monotonic() + as_seconds(within_s)
-        while renewer is not None and renewer.thread.is_alive() and time.monotonic() < deadline:  # noqa: ASYNC110
-            await asyncio.sleep(_POLL_INTERVAL_S)
+        if renewer is not None:
+            await asyncio.wait([asyncio.wrap_future(renewer.errand.ended)], timeout=as_seconds(within_s))
 
     def track(self, id: str, token: int, leased_at: float, on_lost: OnLost | None = None) -> Lease:
         """Start extending the lease of a claimed job. Thread-safe and non-blocking.
@@ -312,8 +314,8 @@ class LeaseKeeper:
             )
 
 
-class _RenewalThread:
-    """The keeper's thread, with its event loop and connection."""
+class _Renewer:
+    """The part of a keeper that runs on a lease thread, with the keeper's connection."""
 
     def __init__(
         self,
@@ -322,6 +324,7 @@ class _RenewalThread:
         lease_ms: int,
         guard: Guard | None,
         watch: Watch | None,
+        thread: LeaseThread,
     ) -> None:
         self._keeper = keeper
         self._lease_table = lease_table
@@ -329,42 +332,20 @@ class _RenewalThread:
         self._guard = guard
         self._watch = watch
         self._backoff = exponential(first_ms=max(lease_ms // 30, 1), cap_ms=max(lease_ms // 10, 1))
-        self._loop = asyncio.new_event_loop()
         self._wakeup = asyncio.Event()
-        self._task: asyncio.Task[None] | None = None
-        self._stopping = False
         self._connect_task: asyncio.Task[tuple[Connector, Queue]] | None = None
         self._failures = 0
         # After a failed call, the next attempt waits until this time.
         self._not_before = -math.inf
-        self.thread = threading.Thread(target=self._main, name="emq-leases", daemon=True)
-        self.thread.start()
-
-    def signal(self) -> None:
-        call_on(self._loop, self._cancel)
+        self.errand = thread.start(self._run)
 
     def wake(self) -> None:
-        call_on(self._loop, self._wakeup.set)
-
-    def _cancel(self) -> None:
-        # The flag is set and the task is cancelled in one step, on the loop's thread. Otherwise the task could see
-        # the flag first, begin to close its connection, and be cancelled halfway through.
-        self._stopping = True
-        if self._task is not None:
-            self._task.cancel()
-
-    def _main(self) -> None:
-        with (
-            asyncio.Runner(loop_factory=lambda: self._loop) as runner,
-            contextlib.suppress(asyncio.CancelledError),
-        ):
-            runner.run(self._run())
+        call_on(self.errand.loop, self._wakeup.set)
 
     async def _run(self) -> None:
-        self._task = asyncio.current_task()
         watch_tasks = [] if self._watch is None else [asyncio.create_task(self._watch(self._queue))]
         try:
-            while not self._stopping:
+            while True:
                 await self._sleep_until(self._lease_table.next_wake(self._not_before))
                 await self._once()
         finally:
@@ -436,7 +417,7 @@ class _RenewalThread:
                 if failed_ids:
                     await mark_cancelled(jobs, [lease for lease in leases if lease.id in failed_ids])
         except Exception as error:
-            # Every error is caught, because all leases would expire if this thread ended.
+            # Every error is caught, because all leases would expire if this task ended.
             self._keeper.note(error, self._failures)
             self._failures += 1
             if sent_at and not isinstance(error, ServerRefused):

@@ -58,7 +58,7 @@ async def test_an_idle_worker_checks_nothing_and_sends_one_request_per_tick(
         await jobs.enqueue(emq.mint("JOB"), b"")
         await until(lambda: counts["loop samples"] >= 3 and counts["cancellation checks"] >= 3)
         release.set()
-        await until(lambda: worker.stats.completed == 1 and worker._guard._is_idle)
+        await until(lambda: worker.stats.completed == 1 and not worker._deputy.guard.busy)
         settled_tick = counts["ticks"] + 3
         await until(lambda: counts["ticks"] >= settled_tick)
 
