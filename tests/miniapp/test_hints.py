@@ -8,7 +8,9 @@ import threading
 
 import pytest
 
+from codemojex.game.admission import RateLimit
 from codemojex.play.aids import hints
+from codemojex.play.context.rate_limits import RateLimitKind
 from tests.support.waiting import until
 
 
@@ -62,3 +64,13 @@ async def test_only_a_players_next_hint_is_searched(game, api, searches):
 
     assert [status == 200 for status in statuses] == [False, True, True, False]
     assert searches.count == 1
+
+
+async def test_a_search_counts_once_against_the_limit_on_hints(game, api, searches, monkeypatch):
+    searches.may_finish.set()
+    path = await _open_daily(api, ada := await game.person("Ada"))
+    monkeypatch.setitem(api.server.services.runner._limiter._rates, RateLimitKind.HINT, RateLimit(1e-6, 1))
+
+    statuses = [(await api.request(ada, "PUT", f"{path}/hints/{n}")).status for n in (1, 1, 2)]
+
+    assert (statuses, searches.count) == ([200, 200, 429], 1)
