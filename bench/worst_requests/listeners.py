@@ -51,7 +51,7 @@ _CONSOLE_FORMS = {
     "/queue/{queue}/lanes": {"do": "resume", "group": "1"},
     "/queue/{queue}/repeats": {"do": "cancel", "name": "a", "quoted_name": ""},
     "/queue/{queue}/dead": {"do": "requeue", "id": "1"},
-    "/health": {"do": "drop", "chat": "1"},
+    "/health": {"do": "drop", "chat": "1", "until": "2026-01-01T00:00Z"},
     "/players": {"do": "resume", "player": "1"},
 }
 

@@ -6,7 +6,7 @@ import asyncio
 import json
 import os
 import socket
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -21,8 +21,8 @@ from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import open_store
 from emq import console
 from emq.console.routing import Failed
-from tests.emq.control.console import ask, get, press
-from tests.play.makers import ADA, NEAR, SECRET, T0, open_table
+from tests.emq.control.console import ask, forms, get, press
+from tests.play.makers import ADA, FAR, NEAR, SECRET, T0, open_table
 from tests.support.forks import Program
 from tests.support.waiting import until
 
@@ -60,11 +60,32 @@ async def test_console_shows_pending_work_traces_a_guess_and_runs_operator_actio
         assert not {*SECRET, *NEAR} & {*html}
 
         assert [(await get(site, path, id="9" * 30)).status for path in ("games", "guesses")] == [404, 200]
-        assert "1 update" in await press(site, "health", "replay")
-        assert "1 pending message " in await press(site, "health", "drop", chat=str(ADA.id))
         assert "over" in await press(site, "games", "end", {"id": number})
         assert isinstance(await press(site, "games", "end", {"id": number}), Failed)
         assert "No games in progress" in (await get(site, "games")).body
+    await store.aclose()
+
+
+async def test_drop_and_replay_apply_only_to_what_the_health_page_showed(sqlite_url: str, queue: str) -> None:
+    store = open_store(sqlite_url)
+    table = await open_table(store)
+
+    async def fail_update_and_write_message(number: int, symbols: str, seconds: float) -> None:
+        await table.score(await table.guess(symbols), seconds=seconds)
+        await store.transact(lambda tx: updates.quarantine_update(tx, number, "Error", "{}", T0, ADA.id))
+
+    await fail_update_and_write_message(1, NEAR, 5)
+    site = console.Site(None, [queue])
+    site.add(*GamePages(site.known, store, Settings(_env_file=None)).sections())  # type: ignore[call-arg]
+    shown = dict(forms(await get(site, "health")))
+    await fail_update_and_write_message(2, FAR, (datetime.now(UTC) - T0).total_seconds() + 1)
+
+    assert isinstance(await press(site, "health", "replay"), Failed)
+    for label, action in (("Replay", "replay"), ("Discard messages", "drop")):
+        answers = [await press(site, "health", action, **shown[label]) for _ in range(2)]
+        assert [isinstance(answer, Failed) for answer in answers] == [False, True]
+    assert [each.update_id for each in await store.read(lambda tx: reports.poisoned_updates(tx, 9))] == [2]
+    assert [each.notices for each in await store.read(lambda tx: reports.waiting_chats(tx, 9))] == [1]
     await store.aclose()
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from datetime import datetime
+from datetime import UTC, datetime
 from itertools import groupby
 
 from sqlalchemy import Connection
@@ -14,7 +14,7 @@ from codemojex.monitoring.checks.checker import Checker
 from codemojex.monitoring.checks.table import CONSOLE
 from codemojex.monitoring.checks.target import Target
 from codemojex.monitoring.console.charts import MAX_CHART_GUESSES, charts
-from codemojex.monitoring.console.parts import FETCH_LIMIT, age_ms, capped_table, unix_ms
+from codemojex.monitoring.console.parts import FETCH_LIMIT, MAX_ROWS, age_ms, capped_table, unix_ms
 from codemojex.monitoring.console.process_report import (
     ProcessReport,
     fetch_process_report,
@@ -32,8 +32,8 @@ from codemojex.scoring.guess_lanes import GuessLanes, shard_names
 from codemojex.store.clock import SharedClock
 from codemojex.store.engine import Store
 from emq.console.history import History
-from emq.console.markup import Content, Html, Points, ago, button, definition_list, join, live, table, tag
-from emq.console.routing import Answer, Page, Request
+from emq.console.markup import Content, Html, Points, ago, button, definition_list, join, row_form, table, tag
+from emq.console.routing import Answer, Failed, Page, Request
 from emq.monitoring.display import format_age, format_count
 
 _CHECK_TIMEOUT_S = 4.0
@@ -97,12 +97,21 @@ class HealthPage:
         ]
 
     async def _act(self, request: Request) -> str:
+        """Replay the updates, or discard the messages, that the page showed. Later ones are left alone."""
         if request.one("do") == "replay":
-            update_count = await self._store.transact(replay)
-            return f"{format_count(update_count, 'update')} will be replayed when a bot next starts."
-        chat, now = int(request.one("chat")), (await SharedClock.of(self._store))()
-        dropped_count = await self._store.transact(lambda tx: drop_chat(tx, chat, DROPPED_BY_OPERATOR, now))
-        return f"Discarded {format_count(dropped_count, 'pending message')} for chat {chat}."
+            ids = [int(id) for id in request.one("counted").split()]
+            count = await self._store.transact(lambda tx: replay(tx, ids)) if ids else 0
+            if not count:
+                return Failed("Nothing changed: these updates were already replayed, or have been erased.")
+            return f"{format_count(count, 'update')} will be replayed when a bot next starts."
+        if request.one("do") != "drop":
+            return Failed("Unknown action.")
+        chat, until = int(request.one("chat")), datetime.fromisoformat(request.one("until")).astimezone(UTC)
+        now = (await SharedClock.of(self._store))()
+        count = await self._store.transact(lambda tx: drop_chat(tx, chat, DROPPED_BY_OPERATOR, now, until))
+        if not count:
+            return Failed(f"Nothing changed: these messages for chat {chat} are no longer pending.")
+        return f"Discarded {format_count(count, 'pending message')} for chat {chat}."
 
 
 def health(
@@ -138,36 +147,33 @@ def health(
     ]
     return join(
         [
-            live(
-                "health",
-                render_banners(snapshot.health, queues, snapshot.failed_updates, checks),
-                processes(snapshot.health.roles),
-                tag("div", charts(snapshot.guesses, depths, now), class_="charts"),
-                definition_list(facts),
-                check_table(checks) if checks else None,
-                process_section(process) if process else None,
-                _scoring_batches_section(snapshot.guesses),
-            ),
+            render_banners(snapshot.health, queues, snapshot.failed_updates, checks),
+            processes(snapshot.health.roles),
+            tag("div", charts(snapshot.guesses, depths, now), class_="charts"),
+            definition_list(facts),
+            check_table(checks) if checks else None,
+            process_section(process) if process else None,
+            _scoring_batches_section(snapshot.guesses),
             _pending_chats_section(
-                [chat for chat in snapshot.chats if (age_ms(chat.since, now) or 0) > _SLOW_CHAT_THRESHOLD_MS]
+                [chat for chat in snapshot.chats if (age_ms(chat.since, now) or 0) > _SLOW_CHAT_THRESHOLD_MS],
+                now,
             ),
             _failed_updates_section(snapshot.failed_updates),
         ]
     )
 
 
-def _pending_chats_section(chats: Sequence[WaitingChat]) -> Html | None:
+def _pending_chats_section(chats: Sequence[WaitingChat], now: datetime) -> Html | None:
     rows = [
         (
             f"{chat.chat_id}",
             chat.notices,
             ago(unix_ms(chat.since)),
             chat.tried,
-            tag(
-                "form",
-                tag("input", type="hidden", name="chat", value=chat.chat_id),
+            row_form(
                 tag("details", tag("summary", "Drop"), button("Discard messages", "drop", class_="bad")),
-                method="post",
+                chat=chat.chat_id,
+                until=now.isoformat(),
             ),
         )
         for chat in chats
@@ -190,13 +196,14 @@ def _failed_updates_section(failed_updates: Sequence[PoisonedUpdate]) -> Html | 
         )
         for update in failed_updates
     ]
+    shown_ids = " ".join(str(update.update_id) for update in failed_updates[:MAX_ROWS])
     replay_button = button("Replay", "replay", confirm="Replay these updates when a bot next starts?")
     return (
         tag(
             "section",
             tag("h2", "Failed updates"),
             capped_table(("Update", "When", "Player", "Error"), rows),
-            tag("form", replay_button, method="post", class_="bar"),
+            tag("div", row_form(replay_button, counted=shown_ids), class_="bar"),
         )
         if rows
         else None

@@ -7,8 +7,8 @@ from datetime import datetime
 
 from emq.console.markup import Content, Html, join, table, tag
 
-_MAX_ROWS = 50
-FETCH_LIMIT = _MAX_ROWS + 1  # the extra row reveals whether a list was truncated
+MAX_ROWS = 50
+FETCH_LIMIT = MAX_ROWS + 1  # the extra row reveals whether a list was truncated
 
 
 def unix_ms(at: datetime | None) -> int | None:
@@ -21,9 +21,9 @@ def age_ms(since: datetime | None, now: datetime) -> int | None:
 
 def capped_table(columns: Sequence[str], rows: Sequence[Sequence[Content]], empty_text: str = "") -> Html:
     truncation_note = (
-        tag("p", f"Showing the first {_MAX_ROWS}.", class_="empty") if len(rows) > _MAX_ROWS else None
+        tag("p", f"Showing the first {MAX_ROWS}.", class_="empty") if len(rows) > MAX_ROWS else None
     )
-    return join([table(columns, rows[:_MAX_ROWS], empty_text), truncation_note])
+    return join([table(columns, rows[:MAX_ROWS], empty_text), truncation_note])
 
 
 def game_link(number: int) -> Html:
