@@ -65,3 +65,14 @@ async def test_each_death_has_one_hook_beside_a_worker_of_the_previous_release(w
     )
 
     assert await work(releases.NEW, "jobs:app", "hooks") == [*range(0, 1_000, 2)]
+
+
+async def test_the_previous_release_runs_a_job_with_a_lane_name_and_its_hook(work):
+    lane = 'Société {"acme"}'
+    dead, completed = await app.aenqueue_many([divide.using(lane=lane).prepare(number) for number in (2, 3)])
+
+    assert await work(releases.OLD, "jobs:app") == [2]
+
+    assert await completed.result(10) == 3
+    (letter,) = await divide.queue.acall(lambda queue: queue.dead_letters.browse(lane=lane))
+    assert (letter.id, letter.lane, letter.arguments) == (dead.id, lane, {"number": 2})
