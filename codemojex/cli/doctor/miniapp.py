@@ -84,7 +84,7 @@ async def _check_page(
         return None
     if failure.needs_bot and not bot_is_running:
         fix = "start the bot, then run this check again"
-        return Finding(_CHECK_NAME, Level.NOTE, f"{failure.detail}; no bot is running", fix)
+        return Finding(_CHECK_NAME, Level.NOTE, f"{failure.detail}; no bot is known to be running", fix)
     return Finding(_CHECK_NAME, Level.FAILED, failure.detail, failure.fix)
 
 

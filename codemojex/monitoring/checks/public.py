@@ -89,7 +89,7 @@ class PublicChecks:
             return Finding(name, Level.OK, success_text)
         if not bot_is_running:
             fix = "start the bot, then run this check again"
-            return Finding(name, Level.NOTE, f"{failure.detail}; no bot is running", fix)
+            return Finding(name, Level.NOTE, f"{failure.detail}; no bot is known to be running", fix)
         # After one success, it is known that this machine can reach its own public address.
         if failure.is_conclusive or name in self._passed_checks:
             return Finding(name, Level.FAILED, failure.detail, failure.fix)

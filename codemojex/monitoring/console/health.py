@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -82,9 +83,9 @@ class HealthPage:
         target.queue_error = self._history.error
         target.queue = conn = None if target.queue_error else self._history.conn
         target.lanes = GuessLanes(conn, settings.guess_queue, settings.guess_shards) if conn else None
-        checks = await self._checker.run()
+        report = fetch_process_report(*settings.ops_address) if settings.ops_address else asyncio.sleep(0)
+        checks, process = await asyncio.gather(self._checker.run(), report)
         snapshot = replace(snapshot, health=replace(snapshot.health, roles=target.roles))
-        process = await fetch_process_report(*settings.ops_address) if settings.ops_address else None
         return Page("Health", health(snapshot, self._history, self._queue_depths(), process, checks))
 
     def _queue_depths(self) -> Points:

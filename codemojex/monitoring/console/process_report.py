@@ -10,7 +10,7 @@ import aiohttp
 
 from emq.console.markup import Html, table, tag
 
-PROBE_TIMEOUT_S = 2.0
+_TIMEOUT_S = 4.0  # longer than the two seconds that `/ready` takes while a server hangs
 _VERDICT_METRIC_PATTERN = re.compile(
     r'^codemojex_guesses_enqueued_total\{verdict="(\w+)"\} (\S+)', re.MULTILINE
 )
@@ -33,7 +33,7 @@ async def fetch_process_report(host: str, port: int) -> ProcessReport:
     """Query a process's `/ready` and `/metrics`. The report is empty if it does not respond."""
     address = f"http://[{host}]:{port}" if ":" in host else f"http://{host}:{port}"
     try:
-        async with aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=PROBE_TIMEOUT_S)) as http:
+        async with aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=_TIMEOUT_S)) as http:
             async with http.get(f"{address}/ready") as response:
                 parts = (await response.json())["parts"]
             async with http.get(f"{address}/metrics") as response:
@@ -48,13 +48,13 @@ async def fetch_process_report(host: str, port: int) -> ProcessReport:
 
 def process_section(report: ProcessReport) -> Html:
     rows = [
-        (name, tag("span", state, class_=None if ready else "bad"), reason)
+        (tag("code", name, class_="id"), tag("span", state, class_=None if ready else "bad"), reason)
         for name, state, reason, ready in report.parts
     ]
     verdicts = ", ".join(f"{count:,} {verdict}" for verdict, count in report.verdicts if count)
     return tag(
         "section",
         tag("h2", "The process at OPS_LISTEN"),
-        table(("Part", "State", "Reason"), rows, "No report. The process is starting or has stopped."),
+        table(("Part", "State", "Reason"), rows, "No report. The process is starting, or does not answer."),
         tag("p", f"Enqueue verdicts: {verdicts}.", class_="empty") if verdicts else None,
     )
