@@ -13,6 +13,7 @@ from ..results import Refused, Requeued
 from ..scripts import script
 from .admin import Admin, require_row
 from .batches import Progress, flush_each, read_refusal
+from .jobs import Queue
 from .lane_names import Lane, lane_id
 from .search import STEP_JOBS, Search, Selection
 from .tokens import about
@@ -46,7 +47,7 @@ class DeadLetters:
         self._conn = conn
         self._keys = Keyspace(queue)
         self._admin = Admin(conn, queue)
-        self._search = Search(conn.queue(queue))
+        self._search = Search(Queue(conn, queue))
 
     def __repr__(self) -> str:
         return f"<DeadLetters of {self._keys.queue} on {self._conn.address}>"

@@ -32,6 +32,14 @@ async def fail_waiting(jobs, count, error="HTTPError: 410 Gone"):
         await jobs.retry(claim.id, claim.token, max_attempts=1, error=error, delay_ms=0)
 
 
+async def next_millisecond(jobs):
+    """Wait for the server's clock to advance, so that the next death is later than all earlier ones."""
+    base = emq.Keyspace(jobs.name).base
+    start_ms = await jobs.conn.clock(base)
+    while await jobs.conn.clock(base) == start_ms:
+        pass
+
+
 @pytest.fixture
 async def incident(jobs):
     """Of 1,000 customers, one is backed up and one is failing. Return the ids of the failing one's dead letters."""
@@ -91,8 +99,7 @@ async def test_a_lanes_button_applies_only_to_what_its_page_counted(conn, jobs, 
     page = await get(site, path, task="deliver")
     (fields,) = [fields for _, fields in forms(page) if fields.get("lane") == "acme"]
     await jobs.dead_letters.requeue(died_again)
-    while await conn.clock(emq.Keyspace(queue).base) <= int(fields["until"]):
-        pass
+    await next_millisecond(jobs)
     await fail_waiting(jobs, 1)
     others += [died_again, *await fail_in(jobs, "acme")]
 
@@ -200,8 +207,7 @@ async def test_requeue_all_leaves_out_the_lanes_that_failed_after_the_page_was_r
     site, path = console.Site(conn, [queue]), f"queue/{queue}/dead"
     await fail_in(jobs, *["acme"] * 26)
     _, fields = forms(await get(site, path))[-1]
-    while await conn.clock(emq.Keyspace(queue).base) <= int(fields["until"]):
-        pass
+    await next_millisecond(jobs)
     later = await fail_in(jobs, "bolt")
 
     assert await press(site, path, "requeue-all", until=fields["until"]) == "Requeued 26 jobs."
