@@ -194,11 +194,6 @@ def _round_up(value: float) -> float:
     return next(step * magnitude for step in (1, 2, 5, 10) if step * magnitude >= value)
 
 
-def live(part: str, /, *content: Content, element: str = "div", **attributes: str | None) -> Html:
-    """Build a live-updating part of a page. Its name must be unique, and it must contain no input fields."""
-    return tag(element, *content, id=f"live-{part}", class_="part", **attributes)
-
-
 def definition_list(facts: Iterable[tuple[str, Content]]) -> Html:
     """Render labelled values, omitting empty ones."""
     return tag("dl", [tag("div", tag("dt", fact), tag("dd", value)) for fact, value in facts if value])
