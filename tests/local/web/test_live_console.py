@@ -44,7 +44,7 @@ USE_PAGE = """() => {
   const box = main.querySelector(".find input");
   if (box) box.value = "half a wo";
   [...main.querySelectorAll("a")].findLast((link) => link.checkVisibility())?.focus();
-  const heading = main.querySelector("h1, th").firstChild;
+  const heading = document.createTreeWalker(main.querySelector("h1, th"), NodeFilter.SHOW_TEXT).nextNode();
   getSelection().setBaseAndExtent(heading, 1, heading, 3);
 }"""
 USER_STATE = """() => [
