@@ -17,7 +17,7 @@ from playwright.async_api import Page, expect
 import emq
 from codemojex.config.settings import Settings
 from codemojex.monitoring.console.pages import GamePages
-from codemojex.play.admission import updates
+from codemojex.play.admission import enqueued, updates
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import open_store
 from emq import console
@@ -163,7 +163,7 @@ async def test_every_live_page_of_the_game_shows_a_change_and_keeps_the_focus_te
         guess = await table.guess()
 
         async def change():
-            await table.score(guess)
+            await store.transact(lambda tx: enqueued.mark_enqueued(tx, [guess.id], table.at(2)))
             await table.guess("🍍🍒🍓🍇🍌🍎")
             await store.transact(lambda tx: updates.quarantine_update(tx, 78, "ValueError", "{}", T0, ADA.id))
             await (await GuessLanes.of(jobs.conn, settings)).pause(ADA.id)
