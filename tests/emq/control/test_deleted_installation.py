@@ -106,5 +106,5 @@ print(*sorted(_read_static_files()))
     script_count = len([*folder().glob("*.lua")])
     assert output.stdout.split() == [
         *("True", "2", str(script_count)),  # the two lease a node id and enqueue
-        *("/console.css", "/console.js", "/patch.js", "/clicks.js", "/console.svg"),
+        *("/clicks.js", "/console.css", "/console.js", "/console.svg", "/patch.js"),
     ], output.stderr
