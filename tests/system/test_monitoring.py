@@ -36,7 +36,7 @@ async def test_console_and_doctor_report_each_killed_role(deployment, store):
         process.kill()
         await store.transact(partial(backdate, role=role))
 
-        assert await monitor.is_red(role)
+        await until(partial(monitor.is_red, role), "the console repeats its checks, within a second")
         assert not await monitor.is_green()
         failed, roles = await monitor.doctor()
         assert role in failed
