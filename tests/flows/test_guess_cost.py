@@ -16,7 +16,7 @@ class Transaction(NamedTuple):
 
 
 EXPECTED = [
-    Transaction("codemojex.play.actions.runner", statements=7, durable=True),  # admit
+    Transaction("codemojex.play.actions.runner", statements=9, durable=True),  # admit
     Transaction("codemojex.scoring.worker", statements=4, durable=False),  # score
     Transaction("codemojex.outbound.claims", statements=5, durable=True),  # claim and render
     Transaction("codemojex.outbound.claims", statements=3, durable=True),  # record the delivery
