@@ -62,8 +62,15 @@ def totals(poll: Message) -> dict[str, int]:
 async def running(settings: dict[str, str], *arguments: str) -> AsyncIterator[None]:
     """Run `bot.py` during the block, and then kill it, which is always safe."""
     process = await asyncio.create_subprocess_exec(sys.executable, BOT, *arguments, env=os.environ | settings)
+
+    async def fail_on_exit() -> None:
+        raise RuntimeError(f"{BOT.name} exited early, with status {await process.wait()}")
+
     try:
-        yield
+        async with asyncio.TaskGroup() as tasks:
+            watch = tasks.create_task(fail_on_exit())
+            yield
+            watch.cancel()
     finally:
         with contextlib.suppress(ProcessLookupError):
             process.kill()
