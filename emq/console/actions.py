@@ -129,7 +129,9 @@ def _requeue_summary(outcomes: Sequence[object], scope: str = "") -> str:
     if skipped:
         return Failed(f"{message} Skipped {len(skipped):,}: {', '.join(sorted(set(skipped)))}.")
     return (
-        message if outcomes else Failed(f"{message} Those that were shown are no longer in the dead letters.")
+        message
+        if outcomes
+        else Failed(f"{message} Those that were shown have been requeued or removed since.")
     )
 
 

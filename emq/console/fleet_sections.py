@@ -39,7 +39,8 @@ async def tasks(history: History, request: Request) -> Page:
         rows.sort(key=lambda task: -getattr(task.total, field))
     repeats = await _repeats(queues, search, Pager(request.query, "repeats"))
     return Page(
-        "Tasks", join(pages.tasks.heading(search), pages.tasks.tasks(rows, Pager(request.query)), repeats)
+        "Tasks",
+        join(pages.tasks.heading(search), pages.tasks.tasks(rows, Pager(request.query), search), repeats),
     )
 
 

@@ -131,11 +131,10 @@ def _banner(message: str | None) -> Html | None:
 
 
 def _failure(error: EmqError) -> Failed:
+    reason = reason_of(error).rstrip(".")
     if isinstance(error, Uncertain):
-        return Failed(
-            f"The server did not confirm the action, which may have taken effect: {reason_of(error)}."
-        )
-    return Failed(f"The action failed: {reason_of(error)}.")
+        return Failed(f"The server did not confirm the action, which may have taken effect: {reason}.")
+    return Failed(f"The action failed: {reason}.")
 
 
 def _error_page(error: EmqError) -> Page:

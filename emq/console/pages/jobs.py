@@ -148,7 +148,7 @@ def job(
         *(zip(("Started", "Worker"), _start_cells(start), strict=True) if start else ()),
         ("Lane", (group := previews.get("group")) and job_lane_link(name, "lanes", group, payload or b"")),
         ("Enqueued", ago(parse(id).unix_ms)),
-        ("Claims", previews.get("attempts", "0")),
+        ("Claims", previews.get("attempts", None if state is State.COMPLETED else "0")),
         ("Deduplication key", previews.get("dedup")),
         ("Parent", _parent_link(name, previews)),
         ("Checkpoint", previews.get("checkpoint")),

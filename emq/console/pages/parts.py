@@ -125,7 +125,7 @@ def filter_note(queue: str, state: str, selection: Selection | None) -> Html | N
         return None
     error = [" with the error ", tag("b", text(selection.kind))] if selection.kind else None
     task = [" of ", tag("b", text(work_name(queue, selection.task)))] if selection.task else None
-    lane = [" in lane ", tag("b", lane_name(selection.lane))] if selection.lane else None
+    lane = [" in lane ", tag("b", lane_name(selection.lane), class_="lane")] if selection.lane else None
     show_all = tag("a", "Show all", href=list_url(queue, state, None))
     return join(
         tag("p", "Only the jobs", task, lane, error, ". ", show_all),

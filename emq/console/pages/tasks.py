@@ -19,6 +19,10 @@ ORDERS = {"Runs": "runs", "Failures": "failures", "Median": "median_ms", "p95": 
 """The columns by which tasks can be sorted, and their fields."""
 
 _BAR_WIDTH_S = 0.75 * HOUR_MS / 1_000
+_NO_MATCH = (
+    "That is not a job ID, and no task with such a name has a recorded run in the last day. "
+    "To find a lane, open its queue's Lanes page."
+)
 
 
 def heading(search: str) -> Html:
@@ -30,10 +34,10 @@ def heading(search: str) -> Html:
     return tag("header", tag("h1", "Tasks ", tag("small", "in the last day")), form, class_="title")
 
 
-def tasks(rows: Sequence[TaskRow], pager: Pager) -> Html:
+def tasks(rows: Sequence[TaskRow], pager: Pager, search: str = "") -> Html:
     """Render charts of all these tasks, and one page of them."""
     if not rows:
-        return tag("p", NO_RUNS, class_="empty")
+        return tag("p", _NO_MATCH if search else NO_RUNS, class_="empty")
     slowest = max(rows, key=lambda task: task.total.p95_ms)
     charts = [
         *_count_charts(rows),
