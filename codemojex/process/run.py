@@ -29,7 +29,7 @@ from codemojex.store import revision
 from codemojex.store.clock import SharedClock
 from codemojex.store.heartbeats import Role
 from emq import scripts
-from emq.support.signals import hangup_would_kill
+from emq.support.signals import hangup_would_kill, wait_for_echo
 
 log = structlog.get_logger(__name__)
 
@@ -233,6 +233,7 @@ def _stop_on_signals(stopping: asyncio.Event) -> None:
     def handle(name: signal.Signals) -> None:
         # A second signal ends the process immediately, unless it is SIGHUP, which a closing terminal can send twice.
         if name in once:
+            wait_for_echo()
             loop.remove_signal_handler(name)
         _start_exit_timer()
         stopping.set()

@@ -15,7 +15,7 @@ from ..errors import EmqError
 from ..support.signals import hangup_would_kill
 from ..support.subprocesses import describe_exit, die_with_parent
 from .runner.config import start_worker_logging
-from .runner.shutdown import STOP_SIGNALS, restore_default_signals
+from .runner.shutdown import STOP_SIGNALS, let_next_signal_kill
 
 POLL_INTERVAL_MS = 200
 
@@ -53,7 +53,7 @@ def _watch(folders: Sequence[str]) -> Iterator[list[str]]:
     stopping = threading.Event()
 
     def stop(*_: object) -> None:
-        restore_default_signals()  # a second signal kills this process, and the worker with it
+        let_next_signal_kill()  # a second signal kills this process, and the worker with it
         stopping.set()
 
     for signum in STOP_SIGNALS:

@@ -8,11 +8,23 @@ from __future__ import annotations
 import contextlib
 import os
 import signal
+import time
 from collections.abc import Callable
 from types import FrameType
 from typing import NoReturn, TypeAlias
 
 Handler: TypeAlias = Callable[[int, FrameType | None], None] | signal.Handlers
+
+_ECHO_S = 0.05
+
+
+def wait_for_echo() -> None:
+    """Pause briefly after a stop signal, before the next one is allowed to kill the process.
+
+    One request to stop can arrive twice. ``timeout`` signals its child and then the whole process group, and a wrapper
+    script may forward a Ctrl-C that the terminal has already delivered.
+    """
+    time.sleep(_ECHO_S)
 
 
 def killing_handler() -> Handler:

@@ -14,7 +14,7 @@ from types import FrameType
 from typing import NoReturn
 
 from ...support.background import call_on
-from ...support.signals import Handler, hangup_would_kill, killing_handler
+from ...support.signals import Handler, hangup_would_kill, killing_handler, wait_for_echo
 from ...worker.interruptions import note_stop_signal
 from ...worker.running.finishing import POLL_INTERVAL_S
 
@@ -72,7 +72,7 @@ class Shutdown:
                 return
             note_stop_signal()
             if self._escalate and signum in STOP_SIGNALS:
-                restore_default_signals()
+                let_next_signal_kill()
             self.start_deadline(wait_while)
             call_on(loop, stop)
 
@@ -129,6 +129,13 @@ def exit_now(code: int) -> NoReturn:
         with contextlib.suppress(Exception):
             stream.flush()
     os._exit(code)
+
+
+def let_next_signal_kill() -> None:
+    """Call this after a first SIGINT or SIGTERM, so that a second one kills the process, unless it is only an echo."""
+    _set_handlers(lambda *_: None)
+    wait_for_echo()
+    restore_default_signals()
 
 
 def restore_default_signals() -> None:

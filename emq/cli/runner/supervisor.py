@@ -26,7 +26,7 @@ from .config import Config
 from .group import Totals
 from .loading import LoadError
 from .script import SCRIPT_VARIABLE
-from .shutdown import STOP_SIGNALS, restore_default_signals
+from .shutdown import STOP_SIGNALS, let_next_signal_kill
 
 RESTART_DELAY_MS = doubling(first_ms=250, cap_ms=30_000)
 
@@ -113,7 +113,7 @@ class Supervisor:
         return reasons[0] if len(reasons) >= self._size and all(reasons) else None
 
     def _on_signal(self) -> None:
-        restore_default_signals()  # a second signal kills the supervisor, and the workers exit with it
+        let_next_signal_kill()  # a second signal kills the supervisor, and the workers exit with it
         self._stop()
 
     def _stop(self) -> None:

@@ -427,3 +427,26 @@ def test_a_failed_import_shows_the_traceback_of_the_module(
     shown = capsys.readouterr().err
     assert f'{here}/broken.py", line 1' in shown
     assert "importlib" not in shown
+
+
+ECHOING = """
+import signal
+from emq.support import signals
+from letters import *
+
+signals.time = type("Time", (), {"sleep": lambda _: (signal.raise_signal(signal.SIGTERM), say("echoed"))})
+"""
+
+
+@pytest.mark.slow
+async def test_a_signal_that_arrives_twice_counts_once(work: Work, jobs: emq.Queue) -> None:
+    (work.folder / "echoing.py").write_text(ECHOING)
+    await jobs.enqueue_many(pairs(1))
+    running = await work.start("echoing:wait_for_file", "--grace", "600")
+    assert await running.line() == "begun"
+
+    running.process.send_signal(signal.SIGTERM)
+    assert await running.line() == "echoed"
+    (work.folder / "go").touch()
+
+    assert (await running.ended())[:2] == (0, ["ended"])
