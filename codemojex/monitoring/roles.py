@@ -56,10 +56,11 @@ class RoleStatus:
     is_blocked: bool = False
 
     def while_blocked(self) -> RoleStatus:
-        """Return this status, given that heartbeats could not be written."""
-        return (
-            replace(self, state=RoleState.UNKNOWN, is_blocked=True) if self.state is RoleState.DOWN else self
-        )
+        """Return this status, given that heartbeats could not be written. A clean shutdown remains a fact."""
+        may_be_running = any(process.state != ProcessState.STOPPED for process in self.processes)
+        if self.state is RoleState.DOWN and (may_be_running or not self.processes):
+            return replace(self, state=RoleState.UNKNOWN, is_blocked=True)
+        return self
 
     @property
     def failed(self) -> bool:

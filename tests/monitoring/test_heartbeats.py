@@ -65,6 +65,18 @@ async def test_role_state_is_derived_from_its_process_heartbeats(store, database
     assert (await states_after(store, *rows))["bot"] == expected
 
 
+@on_sqlite
+@pytest.mark.parametrize(("last_state", "expected"), [("running", "unknown"), ("stopped", "down")])
+async def test_a_locked_database_explains_only_a_missing_heartbeat_of_a_running_process(
+    store, last_state, expected
+):
+    await states_after(store, heartbeat("bot", last_state, 41))
+
+    [bot] = (status for status in await store.read(read_roles) if status.role == Role.BOT)
+
+    assert bot.while_blocked().state == expected
+
+
 @pytest.mark.parametrize(("started_s", "expected"), [(41, "down"), (0, "not started")])
 async def test_missing_worker_and_notifier_are_reported_after_the_bots_grace_period(
     store, started_s, expected
