@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
+from typing import NamedTuple
+
+from sqlalchemy import Connection
 
 from codemojex.game import words
 from codemojex.game.overheard import extract_group_guess, extract_near_guess, may_contain_guess
@@ -65,6 +68,12 @@ class NotAGuess:
     game: GameView | None = None
     suggestion: tuple[str, ...] | None = None
     unknown_symbols: tuple[str, ...] = ()
+
+
+class _SentCode(NamedTuple):
+    game_id: int
+    code: str
+    with_words: bool = False
 
 
 @action(cost=(RateLimitKind.GUESS,), keeps_cache=True)
@@ -133,7 +142,9 @@ def submit_overheard(ctx: Context, message: TypedText) -> SubmittedGuess | None:
             raise WrongLength(len(near_guess), game.places)
         return None
     code = "".join(reading.symbols)
-    if reading.with_words and (message.forwarded or _is_quote(ctx, message, game, code)):
+    if reading.with_words and (
+        message.forwarded or _is_quote(ctx, _SentCode(game.id, code, with_words=True))
+    ):
         return None
     return _submit(ctx, replace(message, text=code))
 
@@ -167,7 +178,7 @@ def is_new_guess(ctx: Context, message: TypedText, sent_at: datetime) -> bool:
     codes = {"".join(symbols), "".join(pinned_symbols)}
     if is_private:  # other players' guesses are hidden outside a group, so the answer must not depend on them
         return not any(routing.was_guessed_by(ctx.tx, ctx.actor.id, game.id, code) for code in codes)
-    return not any(routing.were_guessed(ctx.tx, [(game.id, code) for code in codes]))
+    return not routing.already_guessed(ctx.tx, [(game.id, code) for code in codes])
 
 
 def _was_admitted_with(ctx: Context, message: TypedText, symbols: tuple[str, ...]) -> bool:
@@ -189,7 +200,8 @@ def _submit(ctx: Context, message: TypedText, game_id: int | None = None) -> Sub
     pins = ctx.pinned(game)
     symbols = read_guess(_as_emojis(message, game, pins), pins, game.keyboard)
     if not ctx.actor.private:
-        _note_code(ctx, message, game, "".join(symbols))
+        # This guess is not a quote, but it must take its turn among the messages that may be.
+        _is_quote(ctx, _SentCode(game.id, "".join(symbols)))
     source = Source(ctx.actor.chat.id, message.message_id, ctx.at, thread_id, message.update_id)
     receipt = ctx.session.guesses.submit(game, ctx.player_in(game), symbols, source)
     if not receipt.duplicate:
@@ -197,18 +209,36 @@ def _submit(ctx: Context, message: TypedText, game_id: int | None = None) -> Sub
     return SubmittedGuess(symbols, receipt)
 
 
-def _is_quote(ctx: Context, message: TypedText, game: GameView, code: str) -> bool:
-    """Return whether a group has already guessed ``code``, or has sent it earlier in this batch."""
-    _note_code(ctx, message, game, code)
-    was_guessed = together(routing.were_guessed, ctx.tx, (game.id, code), Phase.COMPARE)
-    return was_guessed or not _note_code(ctx, message, game, code)
+def _is_quote(ctx: Context, sent: _SentCode) -> bool:
+    """Return whether a code among words has already been guessed. Wait for the batch's guesses that decide this."""
+    is_quote = together(_find_quotes, ctx.tx, sent, Phase.COMPARE)
+    while is_quote is None:
+        is_quote = together(_find_quotes, ctx.tx, sent, Phase.COMPARE_AGAIN)
+    return is_quote
 
 
-def _note_code(ctx: Context, message: TypedText, game: GameView, code: str) -> bool:
-    """Note that a message has sent ``code`` to a game, and return whether no earlier message is known to have."""
-    sent_codes, key, update_id = ctx.session.cache.sent_codes, (game.id, code), message.update_id or 0
-    sent_codes[key] = min(sent_codes.get(key, update_id), update_id)
-    return sent_codes[key] == update_id
+def _find_quotes(tx: Connection, sent_codes: list[_SentCode]) -> list[bool | None]:
+    """Return whether each code is a quote, or None if it must wait until the earlier guesses have been judged.
+
+    A code among words waits for an earlier guess of that code, which may be refused. Its game's later guesses wait too,
+    so that they do not overtake it.
+    """
+    stored = routing.already_guessed(
+        tx, [(game_id, code) for game_id, code, with_words in sent_codes if with_words]
+    )
+    unjudged: set[tuple[int, str]] = set()
+    waiting_game_ids: set[int] = set()
+    results: list[bool | None] = []
+    for game_id, code, with_words in sent_codes:
+        if with_words and (game_id, code) in stored:
+            results.append(True)
+        elif game_id in waiting_game_ids or (with_words and (game_id, code) in unjudged):
+            waiting_game_ids.add(game_id)
+            results.append(None)
+        else:
+            unjudged.add((game_id, code))
+            results.append(False)
+    return results
 
 
 def _parse_words(message: TypedText, game: GameView, pins: Slots) -> Reading:

@@ -91,14 +91,15 @@ def was_guessed_by(tx: Connection, player_id: int, game_id: int, code: str) -> b
     return bool(tx.execute(select(exists().where(*conditions))).scalar_one())
 
 
-def were_guessed(tx: Connection, codes: list[tuple[int, str]]) -> list[bool]:
-    """Return, for each game id and code, whether any player has guessed that code in that game."""
+def already_guessed(tx: Connection, codes: Collection[tuple[int, str]]) -> set[tuple[int, str]]:
+    """Return those pairs of a game id and a code for which any player has guessed that code in that game."""
+    if not codes:
+        return set()
     query = select(guesses.c.game_id, guesses.c.symbols).where(
         in_list(guesses.c.game_id, "games"), in_list(guesses.c.symbols, "codes")
     )
     params = {"games": {game_id for game_id, _ in codes}, "codes": {code for _, code in codes}}
-    found = set(map(tuple, tx.execute(query.distinct(), params)))
-    return [each in found for each in codes]
+    return set(codes).intersection(map(tuple, tx.execute(query.distinct(), params)))
 
 
 def admitted_code(tx: Connection, chat_id: int, message_id: int) -> str:
