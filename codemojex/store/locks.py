@@ -2,6 +2,7 @@
 
 The order is the acting player, then their group, then the game, then its guesses by id. A transaction that updates
 guesses must lock them here first, in one statement, because an UPDATE locks rows in arbitrary order.
+A batch that reaches its games in several steps cannot lock them in id order, so it starts with `lock_shared_rooms`.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from sqlalchemy import (
     cast,
     func,
     select,
+    union,
 )
 from sqlalchemy.dialects.postgresql import ARRAY
 
@@ -24,7 +26,7 @@ from codemojex.game.admission import GameFacts
 from codemojex.game.modes import Mode
 from codemojex.store.pipelining import run_pipelined
 from codemojex.store.predicates import IS_OPEN
-from codemojex.store.schema import AnySelect, TelegramId, chats, games, guesses, players, rooms
+from codemojex.store.schema import AnySelect, TelegramId, chats, games, guesses, members, players, rooms
 from codemojex.store.statements import in_list
 
 
@@ -87,6 +89,26 @@ def lock_players_and_groups(tx: Connection, ids: Collection[int]) -> None:
         run_pipelined(tx, [partial(tx.execute, lock, {"ids": some}) for lock, some in locks if some])
 
 
+def lock_shared_rooms(
+    tx: Connection,
+    chat_ids: Collection[int] = (),
+    codes: Collection[str] = (),
+    game_ids: Collection[int] = (),
+) -> None:
+    """Let one batch at a time play in each group and friends' room. This must be the transaction's first lock.
+
+    Two batches that run at once then share no game but the daily, so they may reach their games in any order. The locks
+    are advisory: a group's game, if locked this early, would deadlock with a transaction that locks it after the daily.
+
+    Args:
+        chat_ids: groups, and private chats, which stand for their player's friends' room.
+        codes: the codes of friends' rooms.
+        game_ids: games, which stand for their group or friends' room.
+    """
+    if (chat_ids or game_ids) and tx.dialect.name == "postgresql":
+        tx.execute(_LOCK_SHARED_ROOMS, {"chats": chat_ids, "codes": codes, "games": game_ids})
+
+
 def locked_players(tx: Connection, ids: Collection[int]) -> set[int]:
     """Return the players among ``ids`` whose rows another transaction has locked. Always empty on SQLite."""
     if tx.dialect.name != "postgresql":
@@ -134,6 +156,24 @@ _LOCK_GUESSES = (
 )
 
 _LOCK_PLAYER = select(players.c.id).where(players.c.id == bindparam("player")).with_for_update(key_share=True)
+
+# A key is a group's id or a negated room id. Private rooms have positive keys and are skipped, because scoring locks
+# the players' ids.
+_ROOM_KEY = func.coalesce(rooms.c.chat_id, -rooms.c.id)
+_ROOM_KEYS = union(
+    select(func.coalesce(chats.c.moved_to, chats.c.id).label("key")).where(in_list(chats.c.id, "chats")),
+    select(-members.c.room_id).where(in_list(members.c.player_id, "chats"), members.c.left_at.is_(None)),
+    select(_ROOM_KEY).where(in_list(rooms.c.code, "codes")),
+    select(_ROOM_KEY)
+    .join_from(games, rooms, rooms.c.id == games.c.room_id)
+    .where(in_list(games.c.id, "games"), rooms.c.day.is_(None)),
+).subquery()
+# PostgreSQL calls a volatile function in the select list after it has sorted the rows.
+_LOCK_SHARED_ROOMS = (
+    select(cast(func.pg_advisory_xact_lock(_ROOM_KEYS.c.key), Text))
+    .where(_ROOM_KEYS.c.key < 0)
+    .order_by(_ROOM_KEYS.c.key)
+)
 
 # unnest returns rows in array order, so all transactions take the locks in the same order.
 _PLAYER_IDS = func.unnest(cast(bindparam("players"), ARRAY(TelegramId))).column_valued("id")

@@ -19,8 +19,10 @@ _COUNT_WAITING = (
 )
 
 
-async def cross_at_game(url: str, *batches: Callable[[], Coroutine[Any, Any, object]]) -> None:
-    """Lock the games, start each batch once the earlier ones wait for a lock, and then let them all continue."""
+async def cross_at_game(
+    url: str, *batches: Callable[[], Coroutine[Any, Any, object]], game_id: int | None = None
+) -> None:
+    """Lock one game or all, start each batch once the earlier ones wait for a lock, and then let them all continue."""
 
     async def count_waiting() -> int:
         await blocker.execute(
@@ -31,7 +33,7 @@ async def cross_at_game(url: str, *batches: Callable[[], Coroutine[Any, Any, obj
 
     connect = psycopg.AsyncConnection.connect(conninfo(make_url(url)))
     async with asyncio.TaskGroup() as tasks, await connect as blocker:
-        await blocker.execute("SELECT id FROM games FOR NO KEY UPDATE")
+        await blocker.execute("SELECT id FROM games WHERE id = coalesce(%s, id) FOR NO KEY UPDATE", [game_id])
         for count, batch in enumerate(batches, 1):
             tasks.create_task(batch())
             await until(count_waiting, f"{count} batches wait for a lock", holds=partial(operator.le, count))

@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 
 from codemojex.play.context import Actor, Session
 from codemojex.play.rooms import members
-from codemojex.store.locks import lock_players_and_groups
-from codemojex.store.pipelining import run_both, run_together
+from codemojex.store.locks import lock_players_and_groups, lock_shared_rooms
+from codemojex.store.pipelining import run_both, run_pipelined, run_together
 
 
 class Touches(Enum):
@@ -41,13 +41,13 @@ def run_in_rounds(session: Session, calls: Sequence[Call]) -> list[Any]:
     """Return the result of each call. Calls run together, unless one must follow an earlier one."""
     tx = session.tx
     actor_and_chat_ids = {id for call in calls for id in (call.actor.id, call.actor.chat.id)}
-    _, room_ids = run_both(
-        tx,
+    movers = [call.actor for call in calls if call.touches is Touches.CHAT]
+    locks = [
+        partial(lock_shared_rooms, tx, {id for actor in movers for id in (actor.id, actor.chat.id)}),
         partial(lock_players_and_groups, tx, actor_and_chat_ids),
-        partial(
-            members.joined_room_ids, tx, {call.actor.id for call in calls if call.touches is Touches.CHAT}
-        ),
-    )
+    ]
+    find_rooms = partial(members.joined_room_ids, tx, {actor.id for actor in movers})
+    _, room_ids = run_both(tx, partial(run_pipelined, tx, locks), find_rooms)
     rounds: defaultdict[int, list[int]] = defaultdict(list)
     last_rounds: dict[Hashable, int] = {}
     for index, (actor, touches, _) in enumerate(calls):

@@ -142,9 +142,8 @@ async def test_a_batch_takes_as_many_statements_as_two_guesses(app, statements):
 
     assert len(app.dispatched.guesses) == len(actors)
     assert two == many
-    assert len(many) == (
-        8 if app.store.file is None else 7
-    )  # PostgreSQL locks the players before their UPDATE
+    # PostgreSQL also locks the shared rooms, and locks the players before their UPDATE.
+    assert len(many) == (9 if app.store.file is None else 7)
 
 
 async def test_pins_do_not_change_an_app_guess(app):
