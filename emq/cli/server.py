@@ -9,7 +9,6 @@ from typing import Annotated
 
 import typer
 
-from ..embedded.server import EmbeddedServer
 from ..errors import NoServer
 from ..support.background import wait_at_most
 from .shell import Json, print_result
@@ -33,6 +32,8 @@ def server(
 
 
 async def _serve(port: int, folder: Path, as_json: bool) -> None:
+    from ..embedded.server import EmbeddedServer  # deferred: it loads redis-py, which is slow to import
+
     embedded_server = await EmbeddedServer.start(folder, port=port)
     try:
         if not embedded_server.owned:

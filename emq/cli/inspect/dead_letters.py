@@ -139,12 +139,13 @@ def _print_lanes(queue: str, summary: DeadSummary, number: int) -> None:
 
 
 def _print_advice(queue: str, summary: DeadSummary, selection: Selection | None) -> None:
-    command = f"{program()} requeue {queue}"
     if selection and selection.lane:
         task = f" --task {shlex.quote(selection.task)}" if selection.task else ""
-        echo(f"To retry them: {command}{task} --lane {shlex.quote(lane_name(selection.lane))}")
+        echo(
+            f"To retry them: {program()} requeue {queue} --lane {shlex.quote(lane_name(selection.lane))}{task}"
+        )
         return
     if summary.tasks:
-        echo(f"To retry one task: {command} --task NAME")
+        echo(f"To retry one task: {program()} requeue {queue} --task NAME")
     if summary.lanes:
-        echo(f"To retry one lane: {command} --lane LANE")
+        echo(f"To retry one lane: {program()} requeue {queue} --lane LANE")

@@ -312,7 +312,7 @@ async def test_a_lane_is_unserved_while_its_first_job_stays(
     await add_worker(jobs)
 
     assert await unserved_after(3) is None
-    assert await unserved_after(3) == (starved, 3, "invoice")
+    assert await unserved_after(3) == (starved, 3, "invoice", "")
     assert 0 < await jobs.conn.command("PTTL", keys.journal + "heads") <= 2 * MINUTE_MS
 
     await jobs.conn.command("ZPOPMIN", keys.lane(starved) if starved else keys.pending)

@@ -192,7 +192,7 @@ async def test_metrics_need_the_token_which_opens_nothing_else_as_a_bearer(jobs,
 async def test_a_scrape_fails_without_the_server_or_the_extra(monkeypatch):
     async with console.serving(console.Site(None)) as address:
         assert (await scrape(address))[0] == 503
-        monkeypatch.setitem(sys.modules, "emq.prometheus", None)
+        monkeypatch.setitem(sys.modules, "emq.monitoring.prometheus", None)
         assert (await scrape(address))[0] == 501
 
 
