@@ -24,7 +24,7 @@ from bench.page.summary import Standing
 def test_a_cell_has_the_median_and_range_of_the_rounds(measure, ours, cell):
     peers = {"huey": [{measure: value} for value in (100, 200, 400)]}
 
-    text = summary.section([], [Standing("emq", "all", [{measure: value} for value in ours], peers)])
+    text = summary.section([Standing("emq", "all", [{measure: value} for value in ours], peers)])
 
     assert f"| {cell} |" in text
 
