@@ -66,6 +66,7 @@ SLOW = {
 ONE_GROUP, OWN_GROUP, COMMENTS = "one group", "own group", "comments"
 WIN = "(everyone cracks their code)"
 APP_GUESS = ("POST api/games/{game}/guesses", {"symbols": list(NEAR)})
+APP_REMINDER = ("PUT api/reminder", {"enabled": True, "time_zone": "Europe/Paris"})
 
 # The steps whose queries are merged, and the statements that each further person may add to them.
 BATCHED = [
@@ -74,7 +75,8 @@ BATCHED = [
     ("GET api/session", 0), ("GET api/events", 0), ("GET api/games/{game}", 0), (APP_GUESS, 0),
     ("POST api/games/{game}/review", 0), ("GET api/stats", 0), ("POST api/games/{daily}/share", 0),
     ("POST api/daily", 19),  # these statements join the group's contest
-    ("GET api/friends", 9),  # these read the player's rank in it
+    ("GET api/friends", 6),  # these read the player's rank in it
+    ("PUT api/games/{game}/hints/1", 11), (APP_REMINDER, 3),
 ]  # fmt: skip
 
 
@@ -107,8 +109,7 @@ def app_visit():
         WIN, "POST api/games/{game}/review", "POST api/games/{game}/share", "POST api/challenges/{challenge}",
         "GET api/friend-links/{friend}", "POST api/daily", "PUT api/games/{game}/hints/1",
         WIN, "GET api/friends", "GET api/stats", "POST api/games/{daily}/share",
-        ("PUT api/reminder", {"enabled": True, "time_zone": "Europe/Paris"}),
-        "GET api/leaderboard", "GET api/settings", ("PUT api/settings", {"named": True}),
+        APP_REMINDER, "GET api/leaderboard", "GET api/settings", ("PUT api/settings", {"named": True}),
         "PUT api/friend-link", "POST api/friend-link",
     ]  # fmt: skip
 

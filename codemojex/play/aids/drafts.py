@@ -28,6 +28,7 @@ from codemojex.play.aids.hints import Hint
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView
 from codemojex.store.locks import lock_player
+from codemojex.store.pipelining import together
 from codemojex.store.predicates import is_seat
 from codemojex.store.schema import AnySelect, RowId, TelegramId, drafts, pins
 from codemojex.store.statements import rows_from_json, upsert
@@ -70,7 +71,12 @@ def unpin(tx: Connection, game: GameView, player: Player, position: int | None =
 
 def load_pins(tx: Connection, game: GameView, player_id: int) -> Slots:
     """Return the symbol that a player has pinned at each position, with None for a position that has no pin."""
-    return load_many_pins(tx, [(game, player_id)])[game.id, player_id]
+    return together(_pins_of_all, tx, (game, player_id))
+
+
+def _pins_of_all(tx: Connection, seats: list[tuple[GameView, int]]) -> list[Slots]:
+    found = load_many_pins(tx, seats)
+    return [found[game.id, player_id] for game, player_id in seats]
 
 
 def load_many_pins(tx: Connection, seats: Collection[tuple[GameView, int]]) -> dict[tuple[int, int], Slots]:
@@ -137,8 +143,8 @@ def place_hint(tx: Connection, game: GameView, player_id: int, hint: Hint, earli
     Args:
         earlier_slots: what `fixed_slots` returned before the hint was given.
     """
-    is_contradicted = (pins.c.position == hint.position) != (pins.c.symbol == hint.symbol)
-    tx.execute(delete(pins).where(pins.c.game_id == game.id, pins.c.player_id == player_id, is_contradicted))
+    params = {"game": game.id, "player": player_id, "position": hint.position, "symbol": hint.symbol}
+    tx.execute(_DELETE_CONTRADICTED_PINS, params)
     _realign(tx, game, player_id, earlier_slots)
 
 
@@ -168,6 +174,11 @@ def around_slots(slots: Slots, symbols: Sequence[str]) -> tuple[str, ...]:
     )
 
 
+_DELETE_CONTRADICTED_PINS = delete(pins).where(
+    pins.c.game_id == bindparam("game"),
+    pins.c.player_id == bindparam("player"),
+    (pins.c.position == bindparam("position")) != (pins.c.symbol == bindparam("symbol")),
+)
 _SELECT_DRAFT = select(drafts.c.id, drafts.c.symbols).where(
     drafts.c.game_id == bindparam("game"), drafts.c.player_id == bindparam("player")
 )

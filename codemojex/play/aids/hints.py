@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from functools import partial
+from functools import cache, partial
 from itertools import accumulate
 from random import Random
 from typing import Any, Final
@@ -23,22 +23,18 @@ from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
 from codemojex.store.locks import keep_game_open
-from codemojex.store.pipelining import run_pipelined, together
+from codemojex.store.merging import merged, shared
+from codemojex.store.pipelining import run_both, together
 from codemojex.store.predicates import is_published, is_seat
 from codemojex.store.records import fetch
-from codemojex.store.schema import AnyRow, games, guesses, hints, rooms
-from codemojex.store.statements import in_list
+from codemojex.store.schema import AnyRow, AnySelect, RowId, TelegramId, games, guesses, hints, rooms
+from codemojex.store.statements import in_list, rows_from_json
 from codemojex.store.threads import compute_in_thread
 
 MAX_HINTS: Final = 2
 
 _TICK: Final = timedelta(microseconds=1)  # the precision of a stored time
 _COLUMN_NAMES: Final = [(f"hint_symbol_{n}", f"hint_position_{n}") for n in range(1, MAX_HINTS + 1)]
-_SELECT_HINTS: Final = (
-    select(hints.c.symbol, hints.c.position)
-    .where(hints.c.game_id == bindparam("game"), hints.c.player_id == bindparam("player"))
-    .order_by(hints.c.number)
-)
 _SELECT_OWN_GUESSES: Final = (
     select(guesses.c.symbols, guesses.c.admitted_at)
     .where(guesses.c.game_id == bindparam("game"), guesses.c.player_id == bindparam("player"))
@@ -50,6 +46,15 @@ _SELECT_VISIBLE: Final = select(*guesses.c["game_id", "symbols", "points", "exac
 _SELECT_GROUP_RESULTS: Final = _SELECT_VISIBLE.where(
     in_list(guesses.c.game_id, "games"), guesses.c.ordinal <= MAX_CLUES
 ).order_by(guesses.c.game_id, guesses.c.ordinal)
+_SELECT_CLUES: Final = _SELECT_VISIBLE.where(guesses.c.game_id == bindparam("game")).limit(MAX_CLUES)
+_SELECT_OWN_CLUES: Final = _SELECT_CLUES.where(guesses.c.player_id == bindparam("player"))
+_SELECT_ROOM_KIND: Final = select(rooms.c.kind).where(rooms.c.id == bindparam("room"))
+_CRACK: Final = exists().where(
+    games.c.id == bindparam("game"), guesses.c.game_id == games.c.id, guesses.c.symbols == games.c.secret
+)
+_SELECT_ANY_CRACK: Final = select(_CRACK)
+_SELECT_OWN_CRACK: Final = select(_CRACK.where(guesses.c.player_id == bindparam("player")))
+_INSERT_HINT: Final = insert(hints)
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,12 +89,10 @@ class Search:
 
 def prepare_search(tx: Connection, game: GameView, player_id: int) -> Search:
     """Read what a player knows about a game's code. This writes and locks nothing."""
-    reads: list[Callable[[], Any]] = [
-        partial(_visible_clues, tx, game, player_id),
-        partial(revealed_symbols, tx, game.id, player_id),
-        partial(_own_guesses, tx, game.id, player_id),
-    ]
-    clues, earlier_hints, own_guesses = run_pipelined(tx, reads)
+    earlier_hints = revealed_symbols(tx, game.id, player_id)
+    clues, own_guesses = run_both(
+        tx, partial(_visible_clues, tx, game, player_id), partial(_own_guesses, tx, game.id, player_id)
+    )
     return Search(game.keyboard, clues, earlier_hints, own_guesses[-1].symbols if own_guesses else None)
 
 
@@ -118,12 +121,12 @@ def ask(
     facts = keep_game_open(tx, game.id, game.room_id, now, today)
     facts.check_open()
     is_daily = facts.day is not None
-    reads: list[Callable[[], Any]] = [
-        partial(revealed_symbols, tx, game.id, player.id),
+    earlier_hints = revealed_symbols(tx, game.id, player.id)
+    own_guesses, is_cracked = run_both(
+        tx,
         partial(_own_guesses, tx, game.id, player.id),
         partial(_is_cracked, tx, game.id, player.id if is_daily else None),
-    ]
-    earlier_hints, own_guesses, is_cracked = run_pipelined(tx, reads)
+    )
     if len(earlier_hints) >= MAX_HINTS:
         raise NoHintsLeft(MAX_HINTS)
     if len(own_guesses) >= game.guess_limit:
@@ -142,7 +145,7 @@ def ask(
         number += 1
         asked_at = move_times([*(guess.admitted_at for guess in own_guesses), now])[-1]
         values = {"number": number, "symbol": symbol, "position": position, "asked_at": asked_at}
-        tx.execute(insert(hints).values(game_id=game.id, player_id=player.id, **values))
+        tx.execute(_INSERT_HINT, {"game_id": game.id, "player_id": player.id, **values})
     # In a shared game, a hint can change everyone's rank.
     changes.note(tx, changes.player(player.id) if is_daily else changes.game(game.id))
     return Hint(symbol, position, number, MAX_HINTS - number)
@@ -160,7 +163,7 @@ def move_times(times: Iterable[datetime]) -> list[datetime]:
 
 def revealed_symbols(tx: Connection, game_id: int, player_id: int) -> list[RevealedSymbol]:
     """Return the hints that a player was given in a game, in order."""
-    return [RevealedSymbol(*row) for row in tx.execute(_SELECT_HINTS, {"game": game_id, "player": player_id})]
+    return list(_revealed_by_seat(tx, [(game_id, player_id)])[game_id, player_id])
 
 
 def group_results(tx: Connection, group_games: Collection[GameView]) -> dict[int, list[VisibleResult]]:
@@ -192,6 +195,22 @@ def hints_in_row(row: AnyRow) -> tuple[RevealedSymbol, ...]:
     )
 
 
+@merged
+def _revealed_by_seat(
+    tx: Connection, seats: Collection[tuple[int, int]]
+) -> dict[tuple[int, int], tuple[RevealedSymbol, ...]]:
+    given = [{"game": game_id, "player": player_id} for game_id, player_id in seats]
+    rows = fetch(tx, _select_hints(tx.dialect.name), {"seats": given})
+    return {(row.game, row.player): hints_in_row(row) for row in rows}
+
+
+@cache
+def _select_hints(dialect: str) -> AnySelect:
+    row = rows_from_json(dialect, "seats", game=RowId, player=TelegramId())
+    seat = select(*row.values()).offset(0).subquery("seat")
+    return select(*seat.c, *hint_columns(*seat.c))
+
+
 def _run_searches(_: Connection, searches: list[Search]) -> list[int]:
     # One thread serves a whole batch, because each wait for a thread lasts several turns of a busy event loop.
     return compute_in_thread(lambda: [search.run() for search in searches])
@@ -206,11 +225,8 @@ def _is_cracked(tx: Connection, game_id: int, player_id: int | None = None) -> b
 
     The comparison runs in the database, so the secret is not read.
     """
-    crack = exists().where(
-        games.c.id == game_id, guesses.c.game_id == games.c.id, guesses.c.symbols == games.c.secret
-    )
-    query = select(crack if player_id is None else crack.where(guesses.c.player_id == player_id))
-    return bool(tx.execute(query).scalar_one())
+    query = _SELECT_ANY_CRACK if player_id is None else _SELECT_OWN_CRACK
+    return bool(tx.execute(query, {"game": game_id, "player": player_id}).scalar_one())
 
 
 def _visible_clues(tx: Connection, game: GameView, player_id: int) -> list[Clue]:
@@ -225,13 +241,12 @@ def _visible_clues(tx: Connection, game: GameView, player_id: int) -> list[Clue]
 
 
 def _visible_guesses(tx: Connection, game: GameView, player_id: int) -> Sequence[AnyRow]:
-    query = _SELECT_VISIBLE.where(guesses.c.game_id == game.id)
-    room_kind = tx.execute(select(rooms.c.kind).where(rooms.c.id == game.room_id)).scalar_one()
-    if room_kind not in (RoomKind.GROUP, RoomKind.TOPIC):
-        query = query.where(guesses.c.player_id == player_id)
-    return tx.execute(query.limit(MAX_CLUES)).all()
+    room_kind = tx.execute(_SELECT_ROOM_KIND, {"room": game.room_id}).scalar_one()
+    query = _SELECT_CLUES if room_kind in (RoomKind.GROUP, RoomKind.TOPIC) else _SELECT_OWN_CLUES
+    return tx.execute(query, {"game": game.id, "player": player_id}).all()
 
 
+@shared
 def _read_symbol_at(tx: Connection, game_id: int, position: int) -> str:
     """Return one symbol of the secret. The rest of the secret stays in the database."""
     query = select(func.substr(games.c.secret, position, 1)).where(games.c.id == game_id)

@@ -19,6 +19,7 @@ from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.people.sightings import LIFETIME, Presence
 from codemojex.play.rooms.rooms import has_private_chat, supergroup_ids
+from codemojex.store.merging import merged
 from codemojex.store.predicates import any_row, is_still_open
 from codemojex.store.schema import cards as cards_
 from codemojex.store.schema import chats, contest_wins, contestants, days, entrants, games, rooms, schedules
@@ -91,11 +92,20 @@ def open_post_ids(
 
 def rooms_listing(tx: Connection, player_id: int, chat_id: int | None = None) -> list[int]:
     """Return the ids of the rooms that may show a player, as a member or for a day, in one group or in all."""
-    ids = [id for id in tx.scalars(_SELECT_LISTING_ROOMS, {"player": player_id}) if id is not None]
+    ids = _listing_room_ids(tx, [player_id])[player_id]
     if chat_id is None or not ids:
         return ids
     chat_id = supergroup_ids(tx, [chat_id]).get(chat_id, chat_id)
     return list(tx.scalars(select(rooms.c.id).where(rooms.c.chat_id == chat_id, rooms.c.id.in_(ids))))
+
+
+@merged
+def _listing_room_ids(tx: Connection, player_ids: Collection[int]) -> dict[int, list[int]]:
+    room_ids: dict[int, list[int]] = {id: [] for id in player_ids}
+    for player_id, room_id in tx.execute(_SELECT_LISTING_ROOMS, {"players": player_ids}):
+        if room_id is not None:
+            room_ids[player_id].append(room_id)
+    return room_ids
 
 
 def memberships(
@@ -211,9 +221,11 @@ _ENTERED_ROOM_ID = (
     select(rooms.c.id).join(cards_, IS_POST_IN_ROOM).where(cards_.c.id == entrants.c.card_id, _IS_OPEN)
 )
 _SELECT_LISTING_ROOMS = union(
-    select(contestants.c.room_id).where(contestants.c.player_id == bindparam("player")),
-    select(contest_wins.c.room_id).where(contest_wins.c.player_id == bindparam("player")),
-    select(_ENTERED_ROOM_ID.scalar_subquery()).where(entrants.c.player_id == bindparam("player")),
+    select(*contestants.c["player_id", "room_id"]).where(in_list(contestants.c.player_id, "players")),
+    select(*contest_wins.c["player_id", "room_id"]).where(in_list(contest_wins.c.player_id, "players")),
+    select(entrants.c.player_id, _ENTERED_ROOM_ID.scalar_subquery()).where(
+        in_list(entrants.c.player_id, "players")
+    ),
 )
 _IS_MEMBERSHIP = (contestants.c.room_id == rooms.c.id) & (contestants.c.player_id == bindparam("player"))
 _IS_FIRST_RESULT = (contestants.c.joined_day <= bindparam("day")) & ~any_row(

@@ -32,6 +32,7 @@ from codemojex.play.outbox import kinds, outbox, payloads
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
+from codemojex.store.merging import merged
 from codemojex.store.schema import AnyRow, TelegramId, UtcDateTime, players, reminders
 from codemojex.store.statements import in_list, rows_from_json, upsert
 
@@ -183,11 +184,18 @@ def usual_minute(finishes: Iterable[Finish], tz: str, reminder_at: datetime | No
 
 
 def _load_settings(tx: Connection, player_id: int) -> _Settings:
-    return _Settings.of(tx.execute(_SELECT_SETTINGS, {"player": player_id}).one_or_none())
+    return _Settings.of(_stored_rows(tx, [player_id]).get(player_id))
+
+
+@merged
+def _stored_rows(tx: Connection, player_ids: Collection[int]) -> dict[int, AnyRow]:
+    return {row.player_id: row for row in tx.execute(_SELECT_SETTINGS, {"players": player_ids})}
 
 
 def _next_due_at(tx: Connection, player_id: int, settings: _Settings, now: datetime, tz: str) -> datetime:
-    minute, zone = settings.schedule(streaks.recent_finishes(tx, [player_id], local_date(now, tz)), tz)
+    minute, zone = settings.schedule(
+        streaks.recent_finishes(tx, [player_id], local_date(now, tz))[player_id], tz
+    )
     return next_at(minute, now, zone)
 
 
@@ -210,9 +218,7 @@ def remind(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> li
     due_rows = list(tx.execute(_SELECT_DUE_REMINDERS, {"now": now, "limit": limit}))
     if not due_rows:
         return []
-    finishes: dict[int, list[Finish]] = {row.player_id: [] for row in due_rows}
-    for finish in streaks.recent_finishes(tx, finishes, local_date(now, tz)):
-        finishes[finish.player_id].append(finish)
+    finishes = streaks.recent_finishes(tx, [row.player_id for row in due_rows], local_date(now, tz))
     outcomes = [_check_due(row, finishes[row.player_id], now, tz) for row in due_rows]
     tx.execute(_update_reminders(tx.dialect.name), {"reminders": [each for each, _ in outcomes]})
     return outbox.write_many(tx, mint, now, [draft for _, draft in outcomes if draft is not None])
@@ -259,12 +265,11 @@ def _last_dawn(now: datetime, zone: str) -> datetime:
 
 def _save(tx: Connection, player_id: int, **values: Any) -> None:
     """Create or update a player's row."""
-    statement = upsert(tx.dialect.name, reminders).values(player_id=player_id, **values)
-    tx.execute(statement.on_conflict_do_update(index_elements=["player_id"], set_=values))
+    tx.execute(_upsert_reminder(tx.dialect.name, *values), {"player_id": player_id, **values})
 
 
 # These statements are built once, because building them takes longer than running them.
-_SELECT_SETTINGS = select(reminders).where(reminders.c.player_id == bindparam("player"))
+_SELECT_SETTINGS = select(reminders).where(in_list(reminders.c.player_id, "players"))
 _SELECT_KNOWN_ZONES = select(reminders).where(
     in_list(reminders.c.player_id, "players"), reminders.c.ahead.is_not(None)
 )
@@ -276,6 +281,13 @@ _SELECT_DUE_REMINDERS = (
     .limit(bindparam("limit"))
     .with_for_update(of=reminders, skip_locked=True, key_share=True)
 )
+
+
+@cache
+def _upsert_reminder(dialect: str, *names: str) -> Any:
+    statement = upsert(dialect, reminders)
+    changes = {name: statement.excluded[name] for name in names}
+    return statement.on_conflict_do_update(index_elements=["player_id"], set_=changes)
 
 
 @cache

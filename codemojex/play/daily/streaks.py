@@ -153,18 +153,20 @@ def calendar(tx: Connection, player_id: int, today: str) -> str:
 def calendars(tx: Connection, player_ids: Collection[int], today: str) -> dict[int, str]:
     """Return each player's `calendar` by their id, in one statement."""
     last_day = date.fromisoformat(today)
-    finishes_by_player: dict[int, list[Finish]] = {id: [] for id in player_ids}
-    for finish in recent_finishes(tx, player_ids, last_day):
-        finishes_by_player[finish.player_id].append(finish)
+    finishes_by_player = recent_finishes(tx, player_ids, last_day)
     return {id: build_calendar(finishes, last_day) for id, finishes in finishes_by_player.items()}
 
 
-def recent_finishes(tx: Connection, player_ids: Collection[int], today: date) -> list[Finish]:
-    """Return these players' finishes in the last `CALENDAR_WEEKS` weeks, ordered by player and day."""
+@merged
+def recent_finishes(tx: Connection, player_ids: Collection[int], today: date) -> dict[int, list[Finish]]:
+    """Return each player's finishes in the last `CALENDAR_WEEKS` weeks, oldest first, by their id."""
+    finishes: dict[int, list[Finish]] = {id: [] for id in player_ids}
     rows = tx.execute(
         _SELECT_FINISHES_SINCE, {"players": player_ids, "since": (today - _CALENDAR_SPAN).isoformat()}
     )
-    return [_as_finish(row) for row in rows]
+    for row in rows:
+        finishes[row.player_id].append(_as_finish(row))
+    return finishes
 
 
 def build_calendar(finishes: Iterable[Finish], today: date) -> str:

@@ -95,7 +95,7 @@ def _write_reports(
     counts = {
         player.id: count + 1
         for player in recipients
-        if (count := _count_ignored(player, finishes)) < MAX_IGNORED_REPORTS
+        if (count := _count_ignored(player, finishes[player.id])) < MAX_IGNORED_REPORTS
     }
     drafts = [
         kinds.FRIEND_REPORT.to(
@@ -122,7 +122,7 @@ def _write_reports(
 def _count_ignored(player: AnyRow, finishes: Sequence[Finish]) -> int:
     """Return how many reports in a row a player has ignored. Finishing any daily answers all earlier reports."""
     has_answered = player.reported_at is not None and any(
-        finish.player_id == player.id and finish.at > player.reported_at for finish in finishes
+        finish.at > player.reported_at for finish in finishes
     )
     return 0 if has_answered else int(player.reports_ignored)
 
