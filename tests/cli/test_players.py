@@ -33,7 +33,6 @@ async def test_find_ignores_case_and_accents_and_treats_wildcards_as_text(cli, s
         "%": [4],
         "_": [5],
         "'\\": [],
-        "\u0301": [],
         "ada": [ADA.id, 7, 6],
         "@ADA": [ADA.id],
         "ada  love": [ADA.id],

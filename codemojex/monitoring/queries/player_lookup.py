@@ -77,8 +77,7 @@ async def find_players(read: Read, query: str, limit: int) -> list[FoundPlayer]:
     """
     if (id := parse_id(query)) and (player := await read(partial(get_player, id=id))):
         return [player]
-    if not (text := _normalize(query)) and query.strip():  # accents alone would match every name
-        return []
+    text = _normalize(query)
     best: list[_Match] = []
     async for ids in ranges(read, players.c.id, after=0):  # forgotten players have negative ids
         # Compare outside the transaction, because SQLite's checkpoint blocks writers while it waits for readers.
