@@ -26,7 +26,8 @@ _ROWS = (
 )
 _AIOGRAM_NOTES = """
 **aiogram is tuned.** It has no limit on connections, no state storage and no filter that needs a thread. Like ours,
-it parses JSON in native code, and collects garbage less often. Its handlers wait 1 ms, so that the next poll leaves first.
+it parses JSON in native code, and collects garbage less often.
+Its handlers wait 1 ms, so that the next poll leaves first.
 
 **Its cost depends on the keyboard,** which it encodes in each result, and parses again in Telegram's reply.
 """
