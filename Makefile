@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play tour test test-all test-lowest test-lowest-emq test-python test-django test-applications test-platforms coverage faults test-systemd soak soak-workers soak-outbox style lint lint-js types docs site reference bench bench-peers bench-growth audit-deps check-wheels clean picture screenshots freeze-release previous-release
+.PHONY: help install play tour test test-all test-env test-platforms faults test-systemd soak style lint lint-js types docs site bench bench-peers bench-growth audit-deps check-wheels clean picture screenshots freeze-release previous-release
 
 SUPPORTED_PYTHONS := $(shell sed -n 's/.*"Programming Language :: Python :: \(3\.[0-9]*\)".*/\1/p' pyproject.toml)
 IS_USABLE := -c 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1
@@ -92,49 +92,46 @@ test: $(VENV)/tests style ## Install dependencies, check the style, and run the 
 test-all: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) $(if $(NAMED),,lint test) ## Lint, and run all tests, including each server and database, real processes and a browser.
 	@$(BIN)/python $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr 2 \* $(CORES))) $(if $(NAMED),,-m "not quick") --durations 40 --durations-min 5 $(ARGS)
 
-# These create their environment under build/ on every run, and leave $(VENV) as it is.
+# test-env creates its environment on every run, and leaves $(VENV) as it is.
+ENV_DIR = build/test-$(KIND)
 UV := $(BIN)/uv --quiet
+ENV_INSTALL = $(UV) pip install --python $(ENV_DIR)
 PINS_TEST := tests/security/test_dependencies.py::test_installed_packages_match_the_pins
+PYTHON_FOR_python := $(lastword $(SUPPORTED_PYTHONS))
+PYTHON_FOR_django := $(or $(firstword $(wildcard $(HOME)/.pyenv/versions/3.1[2-9]*/bin/python)),">=3.12")
+PYTHON_FOR_applications := $(PYTHON_FOR_django)
 
-test-lowest: $(VENV)/tests previous-release ## Run the quick tests and flows on the lowest dependency versions that pyproject.toml allows.
-	@$(UV) venv --clear --python $(or $(WITH),$(BIN)/python) build/$@
-	@$(UV) pip install --python build/$@ --resolution lowest-direct -r pyproject.toml --all-extras -e .
-	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) --deselect $(PINS_TEST) $(ARGS)
-
+test-env: $(VENV)/tests $(if $(filter lowest python coverage,$(KIND)),previous-release) ## Test in another environment: KIND=lowest, lowest-emq, python, django, applications or coverage. WITH=VERSION or a path chooses its Python.
+	@$(UV) venv --clear --python $(or $(WITH),$(PYTHON_FOR_$(KIND)),$(BIN)/python) $(ENV_DIR)
+ifeq ($(KIND),lowest) # The lowest dependency versions that pyproject.toml allows.
+	@$(ENV_INSTALL) --resolution lowest-direct -r pyproject.toml --all-extras -e .
+	@$(ENV_DIR)/bin/python $(QUICK_TESTS_AND_FLOWS) --deselect $(PINS_TEST) $(ARGS)
+else ifeq ($(KIND),lowest-emq)
 # emq allows older versions than the game does, so they override the pins. The tests also need the SDK that
 # matches OpenTelemetry's API, a Click that gives the oldest Typer no warnings, and the oldest asgiref that Django allows.
-test-lowest-emq: $(VENV)/tests ## Run emq's tests on the lowest dependency versions that packaging/emq allows, in every extra.
-	@$(UV) venv --clear --python $(or $(WITH),$(BIN)/python) build/$@
 	@{ grep -o '"[a-z][][a-z-]*>=[0-9a-z.]*' packaging/emq/pyproject.toml | sed 's/"//; s/>=/==/'; echo 'opentelemetry-sdk>=1'; echo 'click>=8.3'; echo 'asgiref==3.8.1'; } \
-		| $(UV) pip compile --python build/$@ --resolution lowest-direct --no-strip-extras -o build/$@/floors.txt - >/dev/null
-	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e . --override build/$@/floors.txt
-	@build/$@/bin/python $(call TESTS_MARKED,not whole_system) -p tests.support.old_libraries $(if $(NAMED),,tests/emq) $(ARGS)
-
-test-python: $(VENV)/tests previous-release ## Run the quick tests and flows on the newest supported Python, or WITH=VERSION or the path of an interpreter.
-	@$(UV) venv --clear --python $(or $(WITH),$(lastword $(SUPPORTED_PYTHONS))) build/$@
-	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
-	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) $(ARGS)
-
-PYTHON_FOR_DJANGO_6 := $(or $(WITH),$(firstword $(wildcard $(HOME)/.pyenv/versions/3.1[2-9]*/bin/python)),">=3.12")
-
-test-django: $(VENV)/tests ## Run emq's Django tests and example on Django 6, with Python 3.12 or later, or WITH=VERSION.
-	@$(UV) venv --clear --python $(PYTHON_FOR_DJANGO_6) build/$@
-	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
-	@$(UV) pip install --python build/$@ "django>=6,<7"
-	@build/$@/bin/python -m pytest tests/emq/django tests/examples/test_examples.py -k django $(ARGS)
-
-test-applications: $(VENV)/tests ## Install Wagtail from PyPI, and edit a new site on emq. It runs on Django 6, or on 5.2 with WITH=3.11.
-	@$(UV) venv --clear --python $(PYTHON_FOR_DJANGO_6) build/$@
-	@$(UV) pip install --python build/$@ --compile-bytecode --reinstall "./packaging/emq[django]" "wagtail>=8.1,<9" "psycopg[binary,pool]>=3.2,<4"
+		| $(UV) pip compile --python $(ENV_DIR) --resolution lowest-direct --no-strip-extras -o $(ENV_DIR)/floors.txt - >/dev/null
+	@$(ENV_INSTALL) -r requirements-dev.txt -e . --override $(ENV_DIR)/floors.txt
+	@$(ENV_DIR)/bin/python $(call TESTS_MARKED,not whole_system) -p tests.support.old_libraries $(if $(NAMED),,tests/emq) $(ARGS)
+else ifeq ($(KIND),python) # The newest supported Python.
+	@$(ENV_INSTALL) -r requirements-dev.txt -e .
+	@$(ENV_DIR)/bin/python $(QUICK_TESTS_AND_FLOWS) $(ARGS)
+else ifeq ($(KIND),django) # Django 6, which needs Python 3.12 or later.
+	@$(ENV_INSTALL) -r requirements-dev.txt -e .
+	@$(ENV_INSTALL) "django>=6,<7"
+	@$(ENV_DIR)/bin/python -m pytest tests/emq/django tests/examples/test_examples.py -k django $(ARGS)
+else ifeq ($(KIND),applications) # A new Wagtail site on Django 6, or on 5.2 with WITH=3.11.
+	@$(ENV_INSTALL) --compile-bytecode --reinstall "./packaging/emq[django]" "wagtail>=8.1,<9" "psycopg[binary,pool]>=3.2,<4"
 	@$(BIN)/python -m pytest tests/applications/checks.py $(ARGS)
+else ifeq ($(KIND),coverage) # Writes build/coverage/html/index.html. Child processes are not measured.
+	@$(ENV_INSTALL) -r requirements-dev.txt "pytest-cov>=7,<8" -e .
+	@$(ENV_DIR)/bin/python $(QUICK_TESTS_AND_FLOWS) --deselect $(PINS_TEST) --cov --cov-report term:skip-covered --cov-report html $(ARGS)
+else
+	$(error KIND must be lowest, lowest-emq, python, django, applications or coverage, not "$(KIND)". For example: make test-env KIND=lowest)
+endif
 
 test-platforms: $(VENV)/tests ## On Linux, run the quick tests under an imitation of macOS, and emq under Wine. SYSTEM=macos or windows chooses one.
 	@status=0; for system in $(or $(SYSTEM),macos windows); do $(BIN)/python -m tests.platforms.$$system $(ARGS) || status=1; done; exit $$status
-
-coverage: $(VENV)/tests previous-release ## Measure the coverage of the quick tests and flows, and write build/coverage/html/index.html.
-	@$(UV) venv --clear --python $(BIN)/python build/$@
-	@$(UV) pip install --python build/$@ -r requirements-dev.txt "pytest-cov>=7,<8" -e .
-	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) --deselect $(PINS_TEST) --cov --cov-report term:skip-covered --cov-report html $(ARGS)
 
 faults: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) ## Run fault injection: kill processes and drop connections at every step.
 	@FAULTS=1 $(BIN)/python -m pytest -n 2 tests/faults $(ARGS)
@@ -142,14 +139,13 @@ faults: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) ## Run fault inj
 test-systemd: $(VENV)/tests ## Deploy, upgrade and break a bot in a Debian guest with real systemd. Needs root, debootstrap and systemd-nspawn.
 	@$(BIN)/python -m tests.systemd $(ARGS)
 
-soak: $(VENV)/tests ## Run simulated players under random faults for MINUTES=10.
-	@$(BIN)/python -m tests.faults --minutes $(or $(MINUTES),10)
+SOAK_game := tests.faults
+SOAK_workers := tests.faults.workers
+SOAK_outbox := tests.faults.outbox
+SOAK = $(or $(SOAK_$(or $(KIND),game)),$(error KIND must be game, workers or outbox, not "$(KIND)". For example: make soak KIND=workers))
 
-soak-workers: $(VENV)/tests ## Run emq workers on random jobs, with crashes and restarts, for MINUTES=10 from SEED=1.
-	@$(BIN)/python -m tests.faults.workers --minutes $(or $(MINUTES),10) --seed $(or $(SEED),1) $(ARGS)
-
-soak-outbox: $(VENV)/tests ## Enqueue in transactions, with kills, outages and failovers, for MINUTES=10 from SEED=1 on DATABASE=postgres or sqlite.
-	@$(BIN)/python -m tests.faults.outbox --minutes $(or $(MINUTES),10) --seed $(or $(SEED),1) --database $(or $(DATABASE),postgres)
+soak: $(VENV)/tests ## Run KIND=game, workers or outbox under random faults, for MINUTES=10 from SEED=1. ARGS=--help lists the options.
+	@$(BIN)/python -m $(SOAK) --minutes $(or $(MINUTES),10) --seed $(or $(SEED),1) $(ARGS)
 
 style: $(VENV)/tests
 	@$(BIN)/ruff check .
@@ -183,10 +179,6 @@ site: $(SITE_VENV)/made ## Build the manual, with search and emq's API reference
 	@rm -rf build/site
 	@$(SITE_VENV)/bin/python docs/site/build.py . build/site
 	@echo "Open build/site/index.html"
-
-reference: site ## Build the site, and point build/reference/index.html to its API reference.
-	@mkdir -p build/reference
-	@echo '<meta http-equiv="refresh" content="0; url=../site/docs/api/index.html">' > build/reference/index.html
 
 audit-deps: $(VENV)/tests ## Check the pinned dependencies for known vulnerabilities.
 	@$(BIN)/python .ci/audit_deps.py

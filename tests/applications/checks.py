@@ -1,6 +1,6 @@
 """Wagtail behaves on emq as it does on Django's immediate backend.
 
-pytest does not collect this file by itself, because it needs the environment that `make test-applications` creates.
+pytest does not collect this file by itself, because it needs the environment of `make test-env KIND=applications`.
 """
 
 from __future__ import annotations

@@ -115,7 +115,7 @@ def test_fastapi_returns_the_typed_result_of_a_task(shell: Shell) -> None:
 
 @pytest.fixture
 def shop(shell: Shell) -> Shell:
-    """A shell in an unchanged copy of the Django project. `make test-django` repeats its tests on Django 6."""
+    """A shell in an unchanged copy of the Django project. `make test-env KIND=django` repeats its tests on Django 6."""
     shutil.copytree(EXAMPLES / "django_shop", shell.folder, dirs_exist_ok=True)
     shell.env.pop("PGDATABASE", None)
     return shell

@@ -1,4 +1,4 @@
-"""A short soak of the outbox on each database. `make soak-outbox` runs a long one."""
+"""A short soak of the outbox on each database. `make soak KIND=outbox` runs a long one."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def test_only_committed_jobs_run_despite_kills_outages_and_failovers(
     report = soak(database, 60, SEED, short_folder)
 
     print(dict(report.totals))
-    assert not report.violations, f"seed {SEED}; `make soak-outbox` keeps the journal and logs"
+    assert not report.violations, f"seed {SEED}; `make soak KIND=outbox` keeps the journal and logs"
     for exercised in (
         "transactions: aborted by an error",
         "transactions: rolled-back savepoint",

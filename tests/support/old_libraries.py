@@ -1,4 +1,4 @@
-"""A pytest plugin for `make test-lowest-emq`, which runs emq's tests on libraries that are too old for the game."""
+"""A pytest plugin for `make test-env KIND=lowest-emq`, whose libraries are too old for the game."""
 
 import asyncio
 import contextlib

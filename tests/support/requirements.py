@@ -28,6 +28,6 @@ def require_program(name: str) -> str:
 
 
 def require_cron_seconds() -> None:
-    """Skip the test on a cronsim that has no field for seconds, which `make test-lowest-emq` installs."""
+    """Skip the test on a cronsim that has no field for seconds, which `make test-env KIND=lowest-emq` installs."""
     if tuple(map(int, version("cronsim").split(".")[:2])) < (2, 7):
         pytest.skip("a field for seconds needs cronsim 2.7")

@@ -1,4 +1,4 @@
-"""Handshake behaviour that differs between versions of redis-py. `make test-lowest-emq` runs it on the oldest."""
+"""Handshake behaviour that differs between versions of redis-py. `make test-env KIND=lowest-emq` runs the oldest."""
 
 from __future__ import annotations
 
