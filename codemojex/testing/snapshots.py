@@ -1,4 +1,4 @@
-"""Typed models of the JSON that the Mini App's API sends. See ``docs/contributing/miniapp-api.md`` for the fields.
+"""Typed models of the JSON that the Mini App's API sends. See ``miniapp/static/types.js`` for the fields.
 
 A list of symbols becomes one string of emojis. Undeclared fields are also available as attributes.
 """

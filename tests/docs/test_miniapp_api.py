@@ -1,4 +1,4 @@
-"""docs/contributing/miniapp-api.md lists the API's routes, errors and fields."""
+"""docs/contributing/miniapp-api.md lists the API's routes and errors, and types.js the fields of its objects."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from codemojex.miniapp.errors import STATUS_BY_REASON
 from codemojex.miniapp.routes import ROUTES, friends, records, session, settings
 
 PAGE = (Path(__file__).parents[2] / "docs/contributing/miniapp-api.md").read_text("utf-8")
+TYPES = (Path(serializers.__file__).parent / "static/types.js").read_text("utf-8")
 
 
 def test_routes_match_the_route_table():
@@ -33,4 +34,6 @@ def test_each_serialized_field_is_described():
     )
     fields = set(re.findall(r'"(\w+)": ', source))
     assert len(fields) > 50
-    assert fields - set(re.findall(r"(\w+)[:}]", PAGE)) == set()
+    described = re.findall(r"(\w+)[:}]", PAGE) + re.findall(r"(\w+): ", TYPES)
+    described += re.findall(r"@property \{.*\} \[?(\w+)", TYPES)
+    assert fields - set(described) == set()

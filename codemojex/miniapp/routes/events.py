@@ -1,7 +1,8 @@
 """``GET api/events``: server-sent events with the current game and room.
 
 Some proxies pass a response on only once it is complete. With ``after=CURSOR``, the response therefore ends at the
-first change (long polling).
+first change (long polling). An idle player then costs one request and one read of the snapshots every 25 seconds, which
+makes 200 requests a second for 5,000 players.
 """
 
 from __future__ import annotations

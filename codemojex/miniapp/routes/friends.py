@@ -46,7 +46,10 @@ async def get_friends(call: Call) -> web.Response:
 
 
 async def get_inviter(call: Call) -> web.Response:
-    """Return the sender of a friend link, if the player could add them."""
+    """Return the sender of a friend link, if the player could add them.
+
+    The name is null if the link is invalid, or if its sender is the player or already their friend.
+    """
     offer = await call.run(friends.inspect_link, call.code())
     name = offer.sender and serializers.name(offer.sender.name, call.language)
     return json_response({"name": name, "valid": offer.is_valid})

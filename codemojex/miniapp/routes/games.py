@@ -53,7 +53,12 @@ class NewNotes(Body):
 
 
 async def start_game(call: Call) -> web.Response:
-    """Start a game, or resume the open one."""
+    """Start a game, or resume the open one. A solo game without guesses is replaced if its options differ.
+
+    With ``group``, any member can resume the group's game, even if only admins may start one. With ``solo``, the
+    player's room becomes dormant for them. They stay a member, and keep their guesses in a running race, to which
+    ``POST api/room/games`` returns.
+    """
     body = call.body(NewGame)
     check_choice("theme", body.theme, THEMES)
     if body.group and body.solo:
@@ -65,7 +70,10 @@ async def start_game(call: Call) -> web.Response:
 
 
 async def start_daily(call: Call) -> web.Response:
-    """Start or resume today's daily puzzle. If a group's post opened the app, list the player there."""
+    """Start or resume today's daily puzzle. If a group's post opened the app, list the player there.
+
+    A player who has guessed in yesterday's puzzle, and not finished it, resumes that one until it closes.
+    """
     body: Json = {"game": serializers.game(await call.run(games.daily), call.language)}
     if (link := parse_post_link(call.launch.start_param)) is None:
         return json_response(body)
@@ -89,7 +97,11 @@ async def advice_if_left_out(call: Call) -> str | None:
 
 
 async def accept_challenge(call: Call) -> web.Response:
-    """Start or resume a friend's challenge."""
+    """Start or resume a friend's challenge.
+
+    Like a rematch, it replaces an open solo game that has no guesses, and takes the player out of their room unless
+    that is dormant.
+    """
     return _challenge_response(call, await call.run(games.accept, call.code()))
 
 
@@ -132,7 +144,10 @@ async def take_hint(call: Call) -> web.Response:
 
 
 async def save_notes(call: Call) -> web.Response:
-    """Replace the player's notes. If the query lists symbols, replace only the notes about those."""
+    """Replace the player's notes. If the query lists symbols, replace only the notes about those.
+
+    That lets two open apps keep each other's edits.
+    """
     body, only = call.body(NewNotes), call.request.query.get("only")
     symbols = None if only is None else frozenset(only.split(","))
     await call.run(games.save_notes, call.number("id"), Notes(body.crossed_out, body.locked), symbols)

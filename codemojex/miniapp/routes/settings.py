@@ -21,7 +21,10 @@ from codemojex.texts.language import native_name
 
 
 class NewSettings(Body):
-    """The request body that changes settings. An omitted setting keeps its value."""
+    """The request body that changes settings. An omitted setting keeps its value.
+
+    ``language`` and ``named`` are shorthands for the options ``language`` and ``name`` in ``values``.
+    """
 
     language: str | None = None
     named: bool | None = None
@@ -42,7 +45,7 @@ class NewReminder(Body):
 
 
 async def get_settings(call: Call) -> web.Response:
-    """Return the player's settings."""
+    """Return the player's own settings, even in a launch from a group."""
     return _settings_response(call, await call.run(settings.show))
 
 
@@ -61,7 +64,7 @@ async def change_settings(call: Call) -> web.Response:
 
 
 async def set_reminder(call: Call) -> web.Response:
-    """Turn the daily reminder on or off, and optionally set its time."""
+    """Turn the daily reminder on or off, and optionally set its time, which is remembered while it is off."""
     body = call.body(NewReminder)
     reminder = await call.run(settings.set_reminder, body.enabled, body.time_zone, body.minute)
     return json_response(_reminder(reminder))
