@@ -10,7 +10,18 @@
  *       Leases count from now, or from <clock>, an earlier reading of the server's clock that several calls share.
  *
  * Both can also reply ERR (wrong number of arguments), EMQARG (invalid keys or lease), NOPERM or WRONGTYPE, and then
- * write nothing. docs/contributing/emq/native.md compares the commands with the scripts.
+ * write nothing. They write with ZADD and HSET, so replication, the append-only file, keyspace events and WATCH work as
+ * usual, even on a replica without the module. Scripts cannot call them.
+ *
+ * The scripts are the reference. tests/emq/native/test_parity.py allows the commands to differ only in these ways:
+ *   - They set `lease_epoch` in each extended job's row to the server's run_id. The caller must therefore be allowed to
+ *     write that row, and a change of the field causes an `hset` event.
+ *   - The caller needs permission for these two commands, and not for the commands that the scripts use. The client
+ *     also needs TIME when it splits an extension into several calls.
+ *   - A wrong number of arguments is ERR. The scripts reply EMQARG, or ignore a single lease's extra arguments.
+ *   - In a cluster, a <base> without a complete hash tag is EMQARG, where the server itself stops the script.
+ *   - They keep a TTL on <active>, which the scripts remove.
+ *   - A read-only server refuses every call, and not only one that would write.
  *
  * The module loads in Redis 7.0 and Valkey 8, or later. It uses no server header and no library: it looks up the
  * module API by name at load time, so one build works with any of these servers and any libc.

@@ -252,6 +252,7 @@ class CancelSignals(FlowSignals):
     """Delivers pending cancellations to the descendants of a queue's cancelled jobs.
 
     Cancellations have a list of their own. EchoMQ also reads the list of results, and would mistake them for results.
+    A descendant may start before its cancellation arrives. One that is already dead stays dead, and cannot be requeued.
     """
 
     _script = "flow_cancel"

@@ -1,4 +1,17 @@
-"""Finds and repairs waiting parent jobs that another client has changed without updating emq's records."""
+"""Finds and repairs waiting parent jobs that another client has changed without updating emq's records.
+
+If a child has vanished without a signal, as when EchoMQ removes it, the sweep applies its ``on_death`` policy. If
+EchoMQ has run a parent, the sweep stops counting that parent as waiting. The sweep cannot see children in other queues,
+children that their producer never sent, or the children of a flow that EchoMQ added.
+
+These effects of sharing flows with EchoMQ are not repaired:
+
+- If EchoMQ adds a flow again after a child in another queue has completed, the parent never runs.
+- If EchoMQ dead-letters a required child of a cancelled or deleted parent, it lists that parent as a dead letter
+  without a payload.
+- If EchoMQ both adds a parent and makes it pending, the parent's record of its children is never deleted.
+- A signal that EchoMQ repeats is ignored only while that record exists; see lua/shared/discard.lua.
+"""
 
 from __future__ import annotations
 

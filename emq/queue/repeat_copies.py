@@ -3,6 +3,10 @@
 A repeat that is missing from the server may simply have been cancelled, so its absence does not prove a loss of data.
 To detect a loss, workers store a random value, called the generation, in a key that emq never deletes. A worker that
 finds the key missing stores a new value. So if the generation has changed, the server has lost its data.
+
+The copies are refreshed at the next tick after a repeat is added, cancelled or rescheduled, and right after one falls
+due, but no more often than `RepeatCopies.interval_s` allows. A tick sees only names and due times, so any other change,
+such as a new payload, is copied within 120 ticks. An occurrence that fell due during the outage fires once.
 """
 
 from __future__ import annotations

@@ -129,7 +129,8 @@ class Repeats:
             payload: the payload of each job. It is required.
             every_ms: the interval in milliseconds, instead of ``interval``.
             group: the lane for the repeat's jobs. By default, they are not in a lane.
-            overlap: if false, skip an occurrence while the previous job is waiting, running or being retried.
+            overlap: if false, skip an occurrence while the previous job is waiting, running or being retried. A job
+                that was enqueued before this was set, or before the repeat was cancelled, is not waited for.
 
         Returns:
             Whether the repeat is new or its schedule changed.
@@ -154,7 +155,7 @@ class Repeats:
         group: Lane | None = None,
         overlap: bool = True,
     ) -> bool:
-        """Enqueue ``payload`` on a cron schedule. This requires the ``cronsim`` package.
+        """Enqueue ``payload`` on a cron schedule. This requires the ``cronsim`` package, in a worker too.
 
         When clocks go forward for daylight saving time, an occurrence in the skipped period fires immediately after the
         change. When clocks go back and an hour occurs twice, an expression that names that hour fires only once.

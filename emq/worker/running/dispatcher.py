@@ -1,6 +1,6 @@
 """Runs a worker's handler on claimed jobs, within the concurrency limit, and passes the outcomes to the settler.
 
-docs/contributing/emq/workers.md has a diagram of the states that a job passes through here.
+docs/contributing/emq/workers.md describes the states that a job passes through here.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Detects a handler that blocks the worker's event loop, and protects the worker's other jobs from it."""
+"""Detects a handler that blocks the worker's event loop, and protects the worker's other jobs from it.
+
+Python 3.11 cannot tell which job created an asyncio task. If such a task blocks the loop while several jobs are
+running, none of them is failed, and all their leases expire.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,11 @@
 
 Python cannot stop a thread, so a handler may keep running after its timeout or cancellation. Settling its job then
 would let the retry, or the next job of its lane, overlap with it.
+
+Such a job therefore keeps its slot, its lease and its place in its lane until the thread ends. There are exceptions. A
+job without a lane that times out on its last attempt is dead-lettered at once. A job that is cancelled, or
+dead-lettered in that way, frees its key at once. A job also loses its place in its lane when a shutdown's grace period
+ends, or when EchoMQ removes it.
 """
 
 from __future__ import annotations

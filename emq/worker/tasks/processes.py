@@ -33,7 +33,8 @@ from .child_protocol import LENGTH_PREFIX, Location, decode_reply, encode_decima
 from .runner import Runner
 
 START_TIMEOUT_S = 60
-"""How long a child may take to start and import a task. This does not count towards the task's timeout."""
+"""How long a child may take to start and import a task. This does not count towards the task's timeout, but it
+does count towards the worker's ``timeout_ms``."""
 
 CHILD_OPTIONS = ("strict",)
 """The options that are sent to a child, as JSON. All others take effect in the worker."""

@@ -1,4 +1,8 @@
-"""Delivers what a queue owes to other queues: the results of children, cancellations, and the hooks of dead jobs."""
+"""Delivers what a queue owes to other queues: the results of children, cancellations, and the hooks of dead jobs.
+
+An idle worker delivers at once, and a busy one within a tick. A worker that runs until its queue is empty finishes its
+deliveries first. One that is stopped leaves them to the next worker.
+"""
 
 from __future__ import annotations
 

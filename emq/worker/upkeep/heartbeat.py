@@ -1,6 +1,9 @@
 """Writes a worker's state and runs to its queue's journal, and renews its declarations in the same call.
 
 It runs on the lease keeper's thread, so that a handler which blocks the event loop does not make the worker look dead.
+
+A C call that holds the interpreter lock does stop it. A worker that shuts down during an outage looks dead too, because
+its last heartbeat never arrives. A killed worker's runs since its last heartbeat are never reported.
 """
 
 from __future__ import annotations

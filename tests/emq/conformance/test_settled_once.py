@@ -25,7 +25,7 @@ async def test_settling_again_after_a_retry_and_promotion_raises_stale(
 
 
 async def test_retry_without_delay_runs_again_at_once(conn: emq.Connector, queue: str) -> None:
-    # A retry without delay leaves a wake token (docs/contributing/emq/keys.md).
+    # A retry without delay leaves a wake token.
     jobs, again = emq.Queue(conn, queue), asyncio.Event()
 
     async def each(job: emq.HeldJob) -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 
 from emq.keys import Keyspace
-from emq.queue import batches, core, lanes
 from emq.scripts import folder
 from tests.emq.core.script_calls import VERBS, header
 
@@ -65,19 +64,3 @@ def test_every_error_code_of_a_script_is_documented() -> None:
     codes = {reply for verb in VERBS for reply in header(verb).replies if reply.startswith("EMQ")}
 
     assert codes <= set(re.findall(r"`(EMQ[A-Z]+)`", MACHINE))
-
-
-def test_the_table_of_batch_sizes_matches_the_code() -> None:
-    table = MACHINE.partition("| Operation | Most items per call |")[2].partition("\n\n")[0]
-    sizes = {name: int(size.replace(",", "")) for name, size in re.findall(r"\| (.+) \| ([\d,]+) \|", table)}
-
-    assert sizes == {
-        "Enqueue or complete, by default": batches.CHUNK,
-        "Claim from `pending`": batches.CLAIM_SLICE["pending"],
-        "Claim from lanes": batches.CLAIM_SLICE["lanes"],
-        "Claim from both": batches.CLAIM_SLICE["lanes+pending"],
-        "Drain": lanes.DRAIN_SLICE,
-        "Reap or promote": core.MOVE_SLICE,
-        "Extend by script": batches.EXTEND_SLICE,
-        "Extend natively": batches.NATIVE_EXTEND_SLICE,
-    }

@@ -118,9 +118,8 @@ async def test_consistency_checkers_detect_injected_faults(real: emq.Connector, 
     assert await find_inconsistencies(real, queue) == await find_incompatibilities(real, queue) == []
 
 
-def test_echomq_doc_lists_every_key_and_field_that_echomq_ignores() -> None:
-    page = (folder().parent / "docs/contributing/emq/echomq.md").read_text()
-    section = page.split("## Data that only emq uses")[1].split("\n## ")[0]
+def test_key_list_marks_every_key_and_field_that_echomq_ignores() -> None:
+    page = (folder().parent / "docs/contributing/emq/keys.md").read_text()
 
     for ours in EMQ_ONLY:
-        assert f"`{ours.removeprefix('row ')}`" in section
+        assert f"`{ours.removeprefix('row ')}`†" in page

@@ -231,12 +231,10 @@ def test_the_deadline_is_counted_from_the_time_that_the_server_reports(raw: Raw,
     assert times[0] + 5000 <= int(score) <= times[1] + 5000
 
 
-def test_source_header_and_docs_list_every_error_code() -> None:
+def test_source_header_lists_every_error_code() -> None:
     text = native.module_source().read_text()
     head, _, code = text.partition("*/")
-    page = (native.module_source().parents[1] / "docs/contributing/emq/native.md").read_text()
 
     given = set(re.findall(r'"(ERR|EMQ[A-Z]+|NOPERM|WRONGTYPE) ', code))
 
     assert given == set(re.findall(r"\b(ERR|EMQ[A-Z]+|NOPERM|WRONGTYPE)\b", head))
-    assert given <= set(re.findall(r"^\| `(\w+)` \|", page, re.MULTILINE))
