@@ -302,7 +302,11 @@ def purge(
 
 
 def pause(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = None, as_json: Json = False) -> None:
-    """Pause a queue or a lane. Active jobs continue."""
+    """Pause a queue or a lane. Active jobs continue.
+
+    A pause lasts until you resume it, even through a deploy.
+    A task with a limit or a rate has a lane of its own, so --lane can pause that task alone.
+    """
     if lane:
         on_lane(url, queue, lane, lambda conn: Lanes(conn, queue).pause(lane))
     else:
@@ -337,7 +341,10 @@ def limit(
         typer.Option("--ordered", help="With a limit of 1: later jobs wait for an earlier job's retries."),
     ] = False,
 ) -> None:
-    """Set a lane's concurrency limit."""
+    """Set a lane's concurrency limit.
+
+    On a task's own lane, the change does not last, because workers restore the limit that the task declares.
+    """
     if ordered and at_most != 1:
         raise typer.BadParameter(f"--ordered requires a limit of 1, not {at_most}")
 
@@ -362,7 +369,10 @@ def rate(
     lane: Lane = None,
     as_json: Json = False,
 ) -> None:
-    """Set the rate limit of a queue or a lane."""
+    """Set the rate limit of a queue or a lane.
+
+    On a task's own lane, the change does not last, because workers restore the rate that the task declares.
+    """
     per_ms = 1_000 * _parse_duration_s(per, "--per")
 
     async def set_lane_rate(conn: Connector, lane: str) -> None:

@@ -25,7 +25,14 @@ def repair(
 ) -> None:
     """Find and repair orphaned jobs and stuck lanes.
 
-    It is safe to run on a live queue.
+    It is safe to run on a live queue. A dead job stays dead.
+    A scheduled job becomes due at once, because its due time was lost.
+    A parent whose count of children was lost becomes a dead letter; requeue it once they have finished.
+
+    Other losses are neither reported nor restored. If a job's data is lost, enqueue it again.
+    If a child's data is lost, remove its parent and enqueue the flow with new ids.
+    If a child's result is lost, enqueue the flow with the same ids.
+    Cancel lost repeats and register them again, and set lost pauses, limits, weights and rates again.
     """
     outcome = "repaired" if apply else "found"
 

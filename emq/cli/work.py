@@ -238,6 +238,10 @@ def work(
     """Run an app's tasks, or a handler, on the jobs of one or more queues.
 
     SIGTERM or Ctrl-C starts a graceful shutdown. A second signal exits at once.
+    SIGHUP starts a shutdown too, but never counts as one of those two signals.
+    The worker exits at most 2 seconds after the grace period, or 7 seconds after it if the app has a lifespan.
+
+    The exit code is 0 after a shutdown, 1 after an error or a hung task, and 2 for a usage error or a failed import.
     """
     for queue in queues or ():
         Keyspace(queue)  # reject an invalid name before waiting for the server

@@ -57,12 +57,19 @@ class _VersionChecked(BaseTaskBackend):  # type: ignore[misc]
 class EmqBackend(_VersionChecked):
     """Runs Django tasks on emq. Start its workers with ``manage.py emq_worker``.
 
+    A queue's name has at most 32 characters from ``A-Za-z0-9._-``. A failed task's result lasts as long as its dead
+    letter. A task never gets the database connection that startup used, so configure connections in a receiver of
+    ``connection_created``.
+
     Attributes:
         url: the ``URL`` option, which is the queue server. The default is ``$REDIS_URL``, or else the local server.
             The ``DB`` option, if it is set, replaces that URL's database number.
-        test_url: the ``TEST_URL`` option, which is the server that tests use instead of a private one.
+        test_url: the ``TEST_URL`` option, which is the server that tests use instead of a private one. It may equal
+            ``URL``. Every `emq.App` uses it during tests too, and emq never empties it. The ``run_tasks`` fixture
+            always uses a private server.
         result_ttl: the ``RESULT_TTL`` option, which is how long the result of a successful task is kept.
         outbox: the table in which ``enqueue`` writes, if the ``OUTBOX`` option is ``True`` or a database's alias.
+            A data migration that enqueues a task must depend on ``("emq_outbox", "0001_initial")``.
     """
 
     task_class = Task

@@ -54,7 +54,8 @@ def options(
 
     Args:
         attempts: how many times the task may run before it fails permanently. The default is 1.
-        timeout: the time limit of one attempt.
+        timeout: the time limit of one attempt. A ``def`` task's thread may still be running when ``task_finished``
+            reports the timeout. If the task has a priority, that signal waits for the thread.
         backoff: the delay before a retry: a fixed duration, or a function such as `emq.exponential`.
         cron: run the task, without arguments, on this schedule in the project's ``TIME_ZONE``.
         overlap: if false, skip an occurrence while the previous one is unfinished.

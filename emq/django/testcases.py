@@ -34,7 +34,8 @@ _DJANGO_OPTIONS = WorkerOptions(concurrency=1, max_attempts=DEFAULT_ATTEMPTS, ba
 class RunTasksMixin:
     """Gives a Django ``TestCase`` an empty private queue for each test, and a method that runs the queued tasks.
 
-    List it before ``TestCase`` in the base classes.
+    List it before ``TestCase`` in the base classes. An `emq.sync.Producer` that you create yourself keeps its own
+    server; only the pytest fixture ``run_tasks`` redirects it.
     """
 
     def run(self, result: Any = None) -> Any:

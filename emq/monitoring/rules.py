@@ -1,4 +1,19 @@
-"""Judges a queue by its progress. Every rule is a pure function of the gathered facts."""
+"""Judges a queue by its progress. Every rule is a pure function of the gathered facts.
+
+The facts are bounded samples of what the queue server holds. Besides the limits in docs/emq/health.md, that leaves
+these blind spots:
+
+- A hung run of a new task goes unnoticed until its timeout, if it has one, because the task has no usual time yet.
+- A call that is dropped as a duplicate of a hung run's key leaves no trace, so it does not count as delayed work.
+- A Django worker on SQLite runs one task at a time, but only the hung run's own queue counts as delayed.
+- The task that has most of a backlog is chosen from 50 jobs. Beyond a few hundred lanes, the backlog is an estimate,
+  and an unserved or lost lane can be missed. So is a lane without a limit that is in neither ``ring`` nor ``groups``.
+- Two bursts count as one backlog if the queue was empty for less than 3 seconds between them, or if pauses or rates
+  hold back more than 20 lanes.
+- Each new worker times a failing step from zero, so frequent replacements, as by ``--max-jobs``, keep it a notice.
+- A pending hook is only a notice until an app's worker has tried to enqueue it, because a raw payload may have left it.
+- EchoMQ's workers report nothing, so their problems can go unnoticed.
+"""
 
 from __future__ import annotations
 

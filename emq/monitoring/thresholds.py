@@ -1,4 +1,4 @@
-"""The thresholds of the health rules. docs/emq/health.md states them, and none is a setting."""
+"""The thresholds of the health rules. None is a setting, and docs/emq/health.md quotes the main ones."""
 
 from .journal import HOUR_MS, MINUTE_MS
 

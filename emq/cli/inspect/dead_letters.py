@@ -50,7 +50,11 @@ def dead(
         bool, typer.Option("--counts", help="Show only the counts by task, error and lane.")
     ] = False,
 ) -> None:
-    """List dead letters, oldest first, and count them by task, error and lane."""
+    """List dead letters, oldest first, and count them by task, error and lane.
+
+    Errors that differ only in numbers, addresses or quoted text count as one.
+    Different status codes, error codes and exit codes count separately.
+    """
     selection = select(task, lane)
 
     async def read(conn: Connector) -> list[str]:

@@ -31,7 +31,11 @@ Queues = Annotated[
 
 
 def workers(queues: Queues = None, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
-    """List the worker processes, and the jobs that they have been running longest."""
+    """List the worker processes, and the jobs that they have been running longest.
+
+    A worker is lost if it has sent no heartbeat for 45 seconds, and stuck if it has a hung task.
+    One that shuts down leaves the list. EchoMQ's workers send no heartbeats, so they are not listed.
+    """
 
     async def read(conn: Connector) -> list[WorkerRow]:
         return await ranked_workers(map(conn.queue, sorted(set(queues or await watched_queues(conn)))))

@@ -36,6 +36,9 @@ def tasks(
     A job that names an unknown task, or whose arguments do not match, waits without using up an attempt, because
     another worker may be able to run it. The problem is logged once, and is recorded as the job's last error.
 
+    To pass an option, write ``patient = emq.tasks(app, ...)`` in the app's module, and run ``emq work MODULE:patient``.
+    In that case, ``--url`` and ``REDIS_URL`` both override the app's URL.
+
     Args:
         wait_for_worker: how long such a job waits before it is dead-lettered. With 0, it does not wait: each claim by
             this worker is a failed attempt. It never waits under the helpers of `emq.testing`.

@@ -37,6 +37,7 @@ _OMITTED_FLAGS = {"--url", "--remember", "--batch"}  # the first two are setting
 
 _OWN_DEFAULTS = {
     "concurrency": " The default is 16, or with SQLite one task at a time across all queues.",
+    "processes": " On Unix the default is 1, except with --until-empty, which runs without a supervisor.",
     "grace": " By default, the worker waits for tasks with a single attempt, and then 7 seconds for the others.",
 }
 
