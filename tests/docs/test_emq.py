@@ -83,23 +83,25 @@ def test_examples_use_only_the_core_api() -> None:
     assert {"App", "SyncJob"} <= used <= set(core_names())
 
 
-def test_worker_options_and_flags_match_the_docs() -> None:
+def test_worker_options_match_the_docs() -> None:
     options = emq.WorkerOptions()
-    flags = {flag for row in rows("working.md", "`emq work`") for flag in re.findall(r"--[\w-]+", row[0])}
-    command = get_command(emq.cli.main.app).commands["work"]  # type: ignore[attr-defined]
-    accepted = {name for option in command.params for name in option.opts if name.startswith("--")}
     documented = {name: evaluate(text) for name, text in defaults("low-level.md", "`WorkerOptions`").items()}
-    other_flags = {"--url", "--until-empty", "--metrics", "--json", "--processes", "--log-level"}
-    other_flags |= {"--remember", "--max-jobs", "--liveness", "--reload", "--batch"}
-    manual = read_guide()
-    by_default, shown = parse_work(["work", "letters:app"]), defaults("working.md", "`emq work`")
 
     assert set(documented) == {field.name for field in fields(options)}
     assert repr(emq.WorkerOptions(**documented)) == repr(options)
-    assert flags == accepted - other_flags
-    assert other_flags <= set(re.findall(r"--[\w-]+", manual))
-    for name in ("attempts", "backoff", "lease", "grace"):
-        assert str(by_default[name]).removesuffix(".0") == shown[f"--{name}"]
+
+
+def test_worker_flags_match_the_docs() -> None:
+    command = get_command(emq.cli.main.app).commands["work"]  # type: ignore[attr-defined]
+    accepted = {name for option in command.params for name in option.opts if name.startswith("--")}
+    reference = (ROOT / "docs/reference/commands.md").read_text("utf-8")
+    usage = reference.partition("### emq work\n\n")[2].partition("\n")[0]
+    by_default, guide = parse_work(["work", "letters:app"]), read_guide()
+
+    assert set(re.findall(r"--[\w-]+", usage)) == accepted
+    assert f"up to {by_default['attempts']} attempts" in guide
+    assert f"a {by_default['lease']:g}-second lease" in guide
+    assert f"a grace period of {by_default['grace']:g} seconds" in guide
 
 
 def test_url_options_match_the_docs() -> None:
