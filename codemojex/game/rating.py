@@ -10,6 +10,12 @@ as in the US Chess system (Mark Glickman and Thomas Doan, The US Chess Rating Sy
 Each level has a cap: the rating that perfect play earns there. A level cannot raise a rating above its cap and
 does not change a rating that is already higher. Easy games therefore neither lead to the top of the leaderboard
 nor cost a top player their place.
+
+Elo suits the game better than Glicko, because its changes simply add up. Games that end at the same time need no lock
+on the rating, and the audit can check a rating by summing its changes.
+
+A coached game can lower a rating but cannot raise it. If it were unrated, a player who was about to lose could protect
+their rating by asking for a tip before the last guess.
 """
 
 from __future__ import annotations

@@ -34,6 +34,8 @@ if TYPE_CHECKING:
     from emq.embedded.server import EmbeddedServer
 
 # How long the queue answers `duplicate` for a scored guess. A burst is resent within seconds, or after a failover.
+# After a longer outage the job runs again, and finds that the guess has a score. Each remembered id takes 130 to 175
+# bytes on the server, which is at most 1 MiB for every 100 guesses a second.
 _REMEMBER_MS = 60_000
 
 

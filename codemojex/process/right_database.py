@@ -6,6 +6,10 @@ database are therefore refused:
 - An unused one. Every database that a bot has backed up records that bot as its owner, so a database without an owner
   and without players is not the one that the backups were taken from.
 - One that is older than a backup. It may be the right one after all, which the operator says with `db accept`.
+
+A process checks this before its first write, which would erase the evidence. A warning would come too late, because
+the game forks with the first guess. A running bot is never stopped: a failover that loses commits looks the same, and
+must not become an outage.
 """
 
 from __future__ import annotations

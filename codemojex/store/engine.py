@@ -4,6 +4,9 @@ A transaction is a plain function that must be safe to rerun. It is retried afte
 conflict with a concurrent write. It runs in a greenlet on the event loop's thread, and yields while it waits for the
 database. On SQLite it starts with BEGIN IMMEDIATE, so a writer waits at the start instead of failing halfway. On
 PostgreSQL it is READ COMMITTED, and code that needs ordering takes row locks.
+
+The greenlets come from SQLAlchemy's undocumented bridge. A thread for each transaction would avoid that, but a thread
+adds latency, and keeps running after its caller is cancelled.
 """
 
 from __future__ import annotations

@@ -3,6 +3,11 @@
 The order is the acting player, then their group, then the game, then its guesses by id. A transaction that updates
 guesses must lock them here first, in one statement, because an UPDATE locks rows in arbitrary order.
 A batch that reaches its games in several steps cannot lock them in id order, so it starts with `lock_shared_rooms`.
+
+A deadlock over two games remains possible. PostgreSQL then aborts one transaction, and the store runs it again. It can
+happen if the other transaction takes no advisory lock (a settlement, or a Mini App action that touches `OTHERS`), if
+both batches play in two dailies just after midnight, or if a batch reaches a game that it could not foresee, such as a
+rival's.
 """
 
 from __future__ import annotations
@@ -46,6 +51,9 @@ def keep_game_open(tx: Connection, game_id: int, room_id: int, now: datetime, to
     Every guess needs the row of its game, which a daily's players all share. For the daily of ``today`` this therefore
     takes a shared lock on the room instead, which only `lock_room` waits for. An earlier daily may be closing at this
     moment, in a transaction that has locked its game and not yet its room, so there the game is locked as usual.
+
+    A shared lock on the game would not do. Closing would then need FOR UPDATE, which blocks every insert that refers to
+    the game, and so would deadlock with a worker that is scoring.
     """
     if tx.execute(_SHARE_DAILY_ROOM, {"room": room_id, "day": today}).first() is None:
         return lock_game(tx, game_id, now)

@@ -258,6 +258,9 @@ challenges = Table(
     Index(None, "player_id"),
 )
 
+# Do not index a score column. PostgreSQL can then store a score as a heap-only update, which touches no index, and for
+# which the table has a fillfactor of 70. A migration also sets `n_distinct` on `game_id` here, in `cards` and in
+# `notices`. The planner would otherwise take every game for a small one, and read a whole daily to find one player.
 guesses = Table(
     "guesses",
     metadata,

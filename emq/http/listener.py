@@ -3,6 +3,9 @@
 An event loop's own server accepts a connection before it can be refused, so a burst can exhaust the process's
 file descriptors. uvloop's server also accepts only one connection per loop iteration, so new clients of a busy process
 wait for seconds.
+
+A full listener closes a waiting connection instead of refusing the new one. Otherwise idle clients could hold every
+connection, and keep all others out.
 """
 
 from __future__ import annotations

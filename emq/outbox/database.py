@@ -1,4 +1,7 @@
-"""The relay's own database connection, which it replaces whenever an operation fails or times out."""
+"""The relay's own database connection, which it replaces whenever an operation fails or times out.
+
+The relay does not use the application's pool, because long tasks can occupy every connection in it.
+"""
 
 from __future__ import annotations
 

@@ -3,6 +3,10 @@
 During a deployment, workers with old and new code run side by side, and a worker cannot tell which code is newer. So
 it must not remove a setting just because its own tasks do not declare that setting. Instead, every worker stores its
 declarations in keys that expire, and keeps renewing them. A setting is removed only when its declaration has expired.
+
+Renewing costs an idle worker about 4,300 commands a day for each schedule. One shared key would cost less, but a
+worker of an earlier release removes any schedule whose own key has expired. With a much longer expiry, a schedule
+would keep firing for that long after a crash and a rollback.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Priorities. A job with a priority other than 0 waits in that priority's lane; see lua/shared/claim_ranked.lua."""
+"""Priorities. A job with a priority other than 0 waits in that priority's lane; see lua/shared/claim_ranked.lua.
+
+A priority cannot be a score in the sorted set of waiting jobs, because EchoMQ relies on that set's order by id. Nor
+can it be a lane's weight: jobs of priority 0 have no lane, and no weight makes a lane wait until those are done.
+"""
 
 from __future__ import annotations
 

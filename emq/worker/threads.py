@@ -7,6 +7,9 @@ at once.
 A slow call must not delay the others. Before a thread starts a call, it therefore wakes another thread if any calls are
 waiting or any results have not been collected. That second thread runs the waiting calls, and wakes the loop to collect
 the results.
+
+Only a task's function runs in a thread. Threads that took whole jobs might be faster for empty tasks, but async
+middleware and start marks need the event loop, so there would be two ways to run a job.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Keep one block for each service in the Caddyfile, and leave every other byte of that file as it is."""
+"""Keep one block for each service in the Caddyfile, and leave every other byte of that file as it is.
+
+The block is in the Caddyfile itself, and not in an imported file, so that the whole new configuration can be validated
+and then installed with one atomic rename.
+"""
 
 from __future__ import annotations
 

@@ -67,6 +67,7 @@ class _Count:
     """A query whose first column is a count. A large result is reused, because counting reads every counted row.
 
     Readiness checks, metrics and the console may each ask every second, and abandoned games are never closed.
+    A stored counter would be a row that every start and end of a game had to lock.
     """
 
     def __init__(self, query: AnySelect, large: int) -> None:

@@ -4,6 +4,10 @@ There is no limit until several chats are refused within a few seconds. The limi
 that Telegram was accepting, and grows again: slowly at first, to stay near that rate, then faster. After a minute
 without another backoff it is lifted.
 
+The published limit of 30 messages a second applies only to bulk messages, so a fixed cap would slow replies
+needlessly. Several chats that reach their own limits at once can be mistaken for a bot-wide limit. That costs little,
+because the limit never falls below `SAFE_RATE`.
+
 Nothing here does I/O. Times are monotonic seconds supplied by the caller.
 """
 

@@ -4,6 +4,9 @@ A draft is a guess that a player is composing with buttons. Its ``version`` coun
 from it. Each button carries the version that it was made for, so a late or repeated tap on a draft that has since been
 submitted changes nothing. The module `draft_edits` applies the taps.
 
+The version does not change with each tap. If it did, the keys on the screen would be outdated until the bot had edited
+them, and a fast player would lose taps.
+
 A pin keeps a symbol at one position in every guess that the player makes, until the game ends.
 
 A hint reveals the symbol at one position, and that symbol fills the position in the player's drafts. Unlike a pin, a

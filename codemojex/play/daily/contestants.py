@@ -2,6 +2,9 @@
 
 Telegram often does not tell a bot that someone has left a group. A membership therefore lapses unless the bot sees the
 player there, and their private result names the groups that list them.
+
+Pressing Play joins the contest for more than one day. On later days a player may open the daily from a reminder or the
+app's menu, which do not name a group, so they would otherwise drop out although they kept playing.
 """
 
 from __future__ import annotations

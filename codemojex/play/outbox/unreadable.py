@@ -2,6 +2,8 @@
 
 The sender records its release in ``unreadable_by`` and goes on with the chat's other notices. The notice stays pending,
 but no sender reads it again until a newer release restores it.
+
+A plain-text form is not stored in advance, because every notice would then be rendered twice for a rare case.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Read the rating leaderboards: global or per group, monthly or all-time."""
+"""Read the rating leaderboards: global or per group, monthly or all-time.
+
+Ranks are counted on demand. If they were stored, one game could change thousands of them. A stored count of the
+players with each score would make everyone who finishes with the same score wait for one row.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,9 @@
 
 Rotation deletes only files that the catalog lists. It lists them in the order of their creation, which a wrong clock
 cannot change.
+
+The catalog is not in the database, so the health checks can read it during an outage, and restoring a backup cannot
+roll it back.
 """
 
 from __future__ import annotations

@@ -5,6 +5,9 @@ which is sent from another thread.
 
 Only the worker's event loop changes the counts, and they never decrease. The heartbeat's thread can therefore read them
 without a lock. It sends the amount by which each count has grown since its previous reading.
+
+Durations are kept as histograms, which can be added across workers, and whose percentiles are accurate to within 10%.
+A record of every run would add a write to each job, and its memory would grow with the traffic.
 """
 
 from __future__ import annotations
