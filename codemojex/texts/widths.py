@@ -1,6 +1,9 @@
 """Estimate how wide text is in Telegram, and whether it fits a chat that is as narrow as a phone.
 
 The figures are in pixels, and describe Telegram Desktop in a window 400 pixels wide.
+
+That client divides each row of a keyboard equally, and cuts the labels that do not fit. `codemojex play --web` shows
+the same cuts in a narrow window, if the font Open Sans is installed.
 """
 
 from __future__ import annotations

@@ -2,6 +2,12 @@
 
 The commit is unpacked and installed in a temporary folder. Its own code then describes its buttons and writes sample
 data, so changes in the working tree cannot leak into the result.
+
+The result goes to `tests/compat/releases/`. `buttons.txt` has a line for each button and each of its effects, under the
+first release that had it. `<commit>/data/` has the release's queue keys, outbox rows and saved games. If the release
+changed a table, it also has the game's databases and their backups; otherwise its `backups/` has the backups that the
+release made of the last frozen database. A test compares these files with the git history: `buttons.txt` may only grow
+at its end, and no other file may change.
 """
 
 import argparse

@@ -1,4 +1,9 @@
-"""A new operator's way from the wheel to a public bot, on a private server."""
+"""A new operator's way from the wheel to a public bot, on a private server.
+
+The server is a set of private namespaces, which need root, with real Caddy and its local certificate authority.
+systemd itself does not run: `systemd-analyze` checks the unit, and a stand-in imitates its account and mounts, but not
+its system call filter or restarts. `make test-systemd` covers those.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Give each test one level, from its folder and its markers. ``pytest -m LEVEL`` selects it."""
+"""Give each test one level, from its folder and its markers. ``pytest -m LEVEL`` selects it.
+
+The innermost folder in `FOLDERS` applies. A folder of the level "full" is called a whole-system folder.
+To stay short, `.ci/run` runs only a sample of the cases of a parametrized flow, and of a test's repeats on other
+servers. A sample is the same in every run, and never depends on what has changed.
+"""
 
 from __future__ import annotations
 

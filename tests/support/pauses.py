@@ -1,7 +1,8 @@
 """``pytest --pause SEED`` stops the test process for a second during each test, to find tests that race a timer.
 
 The moment is a seeded share of the time that the test took in its last run without the option. A test may end
-sooner this time, so the summary says how many pauses landed.
+sooner this time, so the summary says how many pauses landed. Servers and child processes keep running meanwhile.
+One seed tries one moment in each test, and `.ci/run` never pauses.
 """
 
 from __future__ import annotations

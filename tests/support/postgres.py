@@ -1,4 +1,7 @@
-"""The tests' PostgreSQL server. Each test process starts its own, unless CODEMOJEX_TEST_POSTGRES names one."""
+"""The tests' PostgreSQL server. Each test process starts its own, unless CODEMOJEX_TEST_POSTGRES names one.
+
+That variable takes the URL of a user who may create databases. Under root, our own server runs as `nobody`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Scenes that call emq's scripts on a real server. Tests and the benchmark of many lanes play them, on any release."""
+"""Scenes that call emq's scripts on a real server. Tests and the benchmark of many lanes play them, on any release.
+
+Every script must be called by a scene. If a script searches the ring, also add a method to `Scenes` that sets up its
+costliest search, and list that method in `COSTLY`.
+"""
 
 from __future__ import annotations
 

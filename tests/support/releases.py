@@ -1,4 +1,7 @@
-"""The releases that tests run side by side. ``make previous-release`` runs this module to unpack the previous one."""
+"""The releases that tests run side by side. ``make previous-release`` runs this module to unpack the previous one.
+
+It is unpacked from the git history, which a shallow clone lacks.
+"""
 
 from __future__ import annotations
 

@@ -9,6 +9,8 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 CACHE = ROOT / "build/systemd"
+# The scenario needs a migration to undo, so it starts from the latest release whose schema is older than this one.
+# When you add a migration, name the previous release here.
 FIRST_COMMIT, FIRST_VERSION = "3a2e30e3", "0.5.0"
 """The release that the guest installs first: the latest whose database needs a migration, which `deploy` must undo."""
 

@@ -1,4 +1,8 @@
-"""The second tap of a double tap does nothing, whatever the first has put under the finger. Quick input arrives."""
+"""The second tap of a double tap does nothing, whatever the first has put under the finger. Quick input arrives.
+
+The tests find the buttons of every screen and sheet, and set the timestamps of their touch events. If a new button
+appears only in a certain situation, add a scene for it. In other files, the page sees a second between any two taps.
+"""
 
 from __future__ import annotations
 

@@ -28,6 +28,7 @@ button-zone = 🌍 Time zone
 button-zone-keep = Keep { $zone }
 
 ## Words that players can type after /daily, separated by commas. The first is shown in examples.
+## Each is a single word. It must have the same meaning in every language that lists it, fillers included.
 
 daily-word-remind = remind, reminder, reminders
 daily-word-usual = usual, on

@@ -129,6 +129,7 @@ privacy-goes-on =
     }
 
 ## Options that players type after /new. Each is a single word; the first one is shown, and the rest are synonyms.
+## Players may type the options of every language, so a word must not name another option in any of them.
 
 option-first = first
 option-easy = easy

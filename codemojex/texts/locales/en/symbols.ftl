@@ -1,4 +1,7 @@
 ### Theme and emoji names, for screen readers and typed guesses.
+### An emoji has one name of up to three words, which must not name another emoji of its theme in any language.
+### Players may leave out accents. Names and fillers are read in the chat's language, the sender's, English, and the
+### languages with another alphabet.
 
 theme-fruit = Fruit
 symbol-apple = apple
@@ -133,7 +136,9 @@ key-submit = Send guess
 
 ## Input only: synonyms for emoji names, and filler words to ignore around a guess
 
+# Regional names, and plurals that do not just add -s or -es.
 other-names = 🍒 cherry, 🍉 melon, 🍆 eggplant, 🌽 maize, 🌽 sweetcorn, 🐶 puppy, 🐱 kitty, 🐱 kitten, 🐔 hen, 🐷 piggy, 🐢 tortoise, 🍔 hamburger, 🍟 chips, 🍟 french fries, 🍩 donut, 🍪 biscuit, 🍦 icecream, 🍜 ramen, 🌲 pine, 🌲 fir, 🔥 flame, ⚡ bolt, 🌍 earth, 🌍 world, 🍁 leaf, 💎 diamond, 🍀 shamrock, 🚗 auto, 🚲 bike, 🚂 locomotive, ⛵ sailboat, ⛵ boat, 🛸 ufo, 🎡 ferris wheel, 🗿 moai, 🛶 kayak, 🎁 gift, ⏰ clock, 💡 bulb, 💡 lamp, 🎷 sax, 🎭 mask, 📚 book
 fillers = a about an and answer be code could getting go going guess here here's hey hmm how i i'm is it it's its let's lets maybe must my next now ok okay our perhaps please probably say should so that's the then think this try trying um we well what with
 # Everyday words of four to seven different letters from a to r. They spell a guess in key letters, so the bot asks first.
+# Do not translate them. List the words of your own language, such as "chega" in Portuguese.
 ordinary-words = able bead bike cafe cake calf chef deaf each face fade head help hide home idea jail lake lead leaf life like line beach being black blind bring child climb clean doing field flick frame phone backed baking behind bleach bridge broken candle chance change coding dancer danger domain dragon fickle finger french friend frozen garden german hacked hiking income iphone jacked joking making marine mobile online orange pencil pigeon planer poland prince region remain
