@@ -29,7 +29,10 @@ def close(
     game: Annotated[int, typer.Argument(callback=valid_id, help="Game ID, from `game list`.")],
     as_json: Json = False,
 ) -> None:
-    """End a game, and show its players the code. It is scored as given up. A pending correct guess still wins."""
+    """End a game, and show its players the code. It changes no rating and earns no points.
+
+    A pending correct guess still wins, and a game whose time is already up is scored as usual.
+    """
     from codemojex.play.lifecycle.votes import end
     from emq import mint
 

@@ -78,7 +78,6 @@ async def switch_to_daily(game, player):
         (give_up, False),
         (give_up_in_app, False),
         (replace_game, False),
-        (close_as_operator, False),
         (run_out_of_time, True),
         (run_out_of_guesses, True),
         (switch_to_daily, True),
@@ -95,6 +94,45 @@ async def test_an_uncracked_solo_game_is_a_loss_even_with_a_hint_and_the_coach(g
     await end(game, ada)
 
     assert await outcome(game, ada, played) == (LOSS, earns_points)
+
+
+async def test_a_solo_game_that_the_operator_closes_is_not_rated(game):
+    ada = await game.person("Ada")
+    await ada.says("/new 15")
+    played = ada.chat.played
+    await miss(ada)
+
+    await close_as_operator(game, ada)
+
+    assert await outcome(game, ada, played) == (None, False)
+
+
+async def test_a_race_that_the_operator_closes_is_not_rated(game):
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    await ada.says("/invite")
+    await bo.starts(ada.chat.shared_link)
+    await ada.says("/new")
+    played = ada.chat.played
+    await miss(ada, SLOW)
+    await miss(bo)
+
+    await close_as_operator(game, ada)
+
+    assert [await outcome(game, each, played) for each in (ada, bo)] == [(None, False)] * 2
+
+
+async def test_a_pending_correct_guess_is_rated_although_the_operator_closes_its_game(game):
+    ada = await game.person("Ada")
+    await ada.says("/new 15")
+    played = ada.chat.played
+    await miss(ada)
+
+    async with game.paused():
+        await ada.guesses(played.secret)
+        await game.taken()
+        await close_as_operator(game, ada)
+
+    assert await outcome(game, ada, played) == (change_for_crack(2), True)
 
 
 async def test_an_untimed_solo_game_stays_open_and_one_without_a_guess_is_not_rated(game):

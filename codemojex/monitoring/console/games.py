@@ -57,7 +57,7 @@ def games(open_games: Sequence[OpenGame]) -> Html:
 
 def game(number: int, open_game: OpenGame | None, times: Sequence[GuessTimes]) -> Html:
     """Render one game and the timing of its guesses."""
-    confirmation = "End this game? Its players will see the code, and it is scored as given up."
+    confirmation = "End this game? Its players will see the code, and get no points for it."
     facts: list[tuple[str, Content]] = (
         [
             ("Room", open_game.room),

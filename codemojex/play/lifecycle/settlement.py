@@ -85,8 +85,8 @@ def settle(
         tz: DAILY_TZ, which determines the end of a day and the season.
         app_user: the id of the player who ends the game from the Mini App. They are sent no chat message about it.
         excuses_delay: leave the game unrated if it times out long after its deadline.
-        by_operator: tell the players that the operator ended the game. The stored reason cannot say so, because the
-            previous release fails to read a reason that it does not know.
+        by_operator: tell the players that the operator ended the game, and leave it unrated unless it was cracked. The
+            stored reason cannot say so, because the previous release fails to read a reason that it does not know.
 
     Returns:
         None if the game has no reason to end, cannot be closed yet or has already ended.
@@ -167,7 +167,7 @@ def _settle_games(
     ]
     if by_operator:
         drafts = [_credit_operator(draft) for draft in drafts]
-    recorded_results = _record_results(tx, batch, now, tz, excuses_delay)
+    recorded_results = _record_results(tx, batch, now, tz, excuses_delay, by_operator)
     duel_notices = [
         draft for game in games for draft in duels.ending_notices(tx, game, batch.standings[game.id])
     ]
@@ -256,13 +256,14 @@ def _credit_operator(draft: NewNotice) -> NewNotice:
 
 
 def _record_results(
-    tx: Connection, batch: _ClosedBatch, now: datetime, tz: str, excuses_delay: bool
+    tx: Connection, batch: _ClosedBatch, now: datetime, tz: str, excuses_delay: bool, by_operator: bool
 ) -> seasons.RecordedResults:
     """Store each player's result, and update their ratings, seasons and points."""
     ended_games = []
     for game in batch.games:
         cause, last_guess_at = batch.causes[game.id], batch.last_guess_at.get(game.id, now)
         ended_at = _ended_at(game, cause, last_guess_at, now)
+        was_delayed = excuses_delay and cause is EndReason.CLOCK and is_late_ending(ended_at, now)
         ended_games.append(
             EndedGame(
                 game,
@@ -271,7 +272,7 @@ def _record_results(
                 max(now, last_guess_at),
                 batch.standings[game.id],
                 cause,
-                is_excused=excuses_delay and cause is EndReason.CLOCK and is_late_ending(ended_at, now),
+                is_excused=was_delayed or (by_operator and cause is not EndReason.CRACKED),
             )
         )
     return seasons.record(tx, ended_games, tz)

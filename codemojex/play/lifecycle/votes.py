@@ -99,7 +99,9 @@ def give_up(
 
 
 def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str) -> SettledGame | None:
-    """End a game for the operator, as given up unless its time is up. Return None if it is not open or is a daily.
+    """End a game for the operator. Return None if it is not open or is a daily.
+
+    Unless its time is up, the game is stored as given up, but costs its players no rating.
 
     Args:
         tz: DAILY_TZ.

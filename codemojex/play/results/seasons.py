@@ -41,7 +41,7 @@ class EndedGame:
         winner_id: the first player to crack it.
         over_at: when it actually ended; it may have been closed hours later.
         standings: the final standings or, in a daily, one batch of them.
-        is_excused: an outage may have kept its players from finishing it, so it is unrated.
+        is_excused: an outage or the operator may have kept its players from finishing it, so it is unrated.
     """
 
     game: AnyRow
