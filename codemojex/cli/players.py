@@ -69,21 +69,12 @@ def pause(name: Name, as_json: Json = False) -> None:
     player = player_id(name)
 
     async def change(lanes: GuessLanes) -> int:
+        if await _is_known(player) is False:
+            raise CommandError(f"There is no player {player}; search with `codemojex player find NAME`.")
         await lanes.pause(player)
         return await lanes.waiting(player)
 
-    waiting_count = _with_lanes(change)
-    _show_pause_status(player, True, waiting_count, as_json)
-    if asyncio.run(_is_known(player)) is False:
-        _warn_unknown_player(player, "resume")
-
-
-def _warn_unknown_player(player: int, undo_command: str) -> None:
-    echo(
-        f"codemojex: Player {player} has not written to this bot. "
-        f"To undo: codemojex player {undo_command} {'-- ' if player < 0 else ''}{player}",
-        err=True,
-    )
+    _show_pause_status(player, True, _with_lanes(change), as_json)
 
 
 @app.command()
@@ -184,7 +175,11 @@ def ban(name: Name, as_json: Json = False) -> None:
     message = f"Banned player {player}." if is_new_ban else f"Player {player} is already banned."
     show_result(as_json, message, player=player, banned=True, changed=is_new_ban)
     if not is_known_player:
-        _warn_unknown_player(player, "unban")
+        echo(
+            f"codemojex: Player {player} has not written to this bot. "
+            f"To undo: codemojex player unban {'-- ' if player < 0 else ''}{player}",
+            err=True,
+        )
 
 
 @app.command()

@@ -232,7 +232,7 @@ def test_home_folder_is_created_only_when_needed_and_not_in_a_missing_folder(sho
     assert str(short_folder / "tpyo") in deep.stderr
 
 
-def test_pausing_an_unknown_player_prints_a_warning(migrated, valkey_url, queue):
+def test_pausing_an_unknown_player_is_refused(migrated, valkey_url, queue):
     engine = create_engine(f"sqlite:///{migrated / 'codemojex.sqlite3'}")
     with engine.begin() as tx:
         tx.execute(
@@ -249,10 +249,10 @@ def test_pausing_an_unknown_player_prints_a_warning(migrated, valkey_url, queue)
     )
 
     assert (known.returncode, known.stderr) == (0, "")
-    assert unknown.returncode == 0
-    assert unknown.stdout == "Player 78 is paused; pending guesses: 0.\n"
-    assert "Player 78 has not written" in unknown.stderr
-    assert "codemojex player resume 78" in unknown.stderr
+    assert (unknown.returncode, unknown.stdout) == (1, "")
+    assert "codemojex player find" in unknown.stderr
+    paused = codemojex("player", "paused", home=migrated, REDIS_URL=valkey_url, GUESS_QUEUE=queue)
+    assert paused.stdout == known.stdout
 
 
 def test_bash_completes_queue_subcommands(short_folder):
