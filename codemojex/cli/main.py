@@ -395,7 +395,11 @@ def queue(
     words: Annotated[list[str] | None, typer.Argument(autocompletion=_complete_queue_commands)] = None,
 ) -> None:
     """Run an `emq` command against the configured queue server."""
-    from codemojex.cli.queue_access import queues_modified_by_command, require_own_queues
+    from codemojex.cli.queue_access import (
+        default_console_queues,
+        queues_modified_by_command,
+        require_own_queues,
+    )
     from codemojex.monitoring.queues import work_by_queue
     from codemojex.process.connections import queue_address, with_own_folder
     from emq.cli.main import app
@@ -406,10 +410,14 @@ def queue(
         raise SystemExit(_cached_command(app)(words, prog_name=context.command_path, standalone_mode=False))
     settings = runtime.run(lambda: with_own_folder(read_settings()))
     with queue_address(settings) as url, naming_work(work_by_queue(settings)):
-        if names := queues_modified_by_command(words):
+        console_queues = default_console_queues(words, settings)
+        if names := queues_modified_by_command(words) + console_queues:
             runtime.run(lambda: require_own_queues(settings, names))
         os.environ["REDIS_URL"] = url  # emq reads its URL from here
-        code = _cached_command(app)(words, prog_name=context.command_path, standalone_mode=False)
+        defaults = {"console": {"queues": console_queues}}
+        code = _cached_command(app)(
+            words, prog_name=context.command_path, standalone_mode=False, default_map=defaults
+        )
     raise SystemExit(code)
 
 

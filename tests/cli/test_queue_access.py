@@ -3,6 +3,7 @@
 import asyncio
 import json
 from functools import partial
+from unittest import mock
 
 import pytest
 
@@ -43,6 +44,7 @@ async def test_commands_that_change_jobs_refuse_another_bots_queue(run, taken, q
         "player pause 5",
         "repair --apply",
         "console --listen 0",
+        "queue console --listen 0",
         f"queue drain --yes {queue}",
         f"queue repeats {queue} --run x",
     ):
@@ -54,6 +56,24 @@ async def test_commands_that_change_jobs_refuse_another_bots_queue(run, taken, q
     assert not await taken.queue(queue).admin.paused()
     assert not await taken.queue(queue).lanes.parked()
     await run("queue", "stats", queue)
+
+
+@pytest.mark.parametrize(
+    ("words", "managed"),
+    [([], ["mine", "mine.coach", "mine.notify"]), (["mail"], ["mail"]), (["--url", "{url}"], None)],
+)
+@on_sqlite
+async def test_queue_console_manages_only_this_bots_queues_by_default(
+    run, valkey_url, monkeypatch, words, managed
+):
+    site = mock.Mock()
+    monkeypatch.setattr("emq.console.site.Site", site)
+    monkeypatch.setattr("emq.cli.console.serve", mock.AsyncMock())
+
+    words = [word.format(url=valkey_url) for word in words]
+    await run("queue", "console", *words, GUESS_QUEUE="mine", NOTIFY_QUEUE="mine.notify")
+
+    site.assert_called_once_with(None, managed)
 
 
 @on_sqlite
@@ -86,7 +106,7 @@ async def test_doctor_fails_until_the_queues_are_released(run, valkey_url, queue
 
 @on_sqlite
 async def test_queue_owner_is_recognized_by_its_database_or_by_any_of_its_tokens(run, store, short_folder):
-    await run("player", "pause", "5", TELEGRAM_TOKEN=f"{OTHER_BOT}:renewed")
+    await run("player", "resume", "5", TELEGRAM_TOKEN=f"{OTHER_BOT}:renewed")
 
     await store.transact(lambda tx: deployment.claim_owner(tx, OTHER_BOT))
     await store.aclose()
