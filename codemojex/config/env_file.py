@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import io
 import os
+import pwd
 import re
 import stat
 import tempfile
@@ -245,8 +246,22 @@ def _quote(value: str) -> str:
     return f"'{escaped_value}'"
 
 
+def private_mode(status: os.stat_result) -> int:
+    """Return a file's mode without the access of other users.
+
+    The group keeps its access if someone has chosen that, because a service's account may depend on it. A file that
+    everyone can read, and that has its owner's own group, only reflects the umask. That group loses its access too:
+    on macOS, it holds every user of the machine.
+    """
+    mode = stat.S_IMODE(status.st_mode) & ~stat.S_IRWXO
+    with contextlib.suppress(KeyError):  # in a container, the owner may have no account
+        if status.st_mode & stat.S_IROTH and status.st_gid == pwd.getpwuid(status.st_uid).pw_gid:
+            return mode & ~stat.S_IRWXG
+    return mode
+
+
 def replace_settings_file(path: Path, data: bytes) -> None:
-    """Replace a file atomically, with access only for its owner and, if it had any before, for its group.
+    """Replace a file atomically, with access only for its owner and, as far as `private_mode` allows, for its group.
 
     If root does so, the file keeps its owner, which may be a service.
 
@@ -267,7 +282,7 @@ def replace_settings_file(path: Path, data: bytes) -> None:
             with contextlib.suppress(FileNotFoundError, PermissionError):
                 status = path.stat()
                 os.chown(temp_path, status.st_uid, status.st_gid)
-                temp_path.chmod(0o600 | status.st_mode & stat.S_IRWXG)
+                temp_path.chmod(0o600 | private_mode(status) & stat.S_IRWXG)
             temp_path.replace(path)
     except OSError as error:
         raise EnvFileError(f"Cannot write the settings file {path}: {error.strerror}.") from None

@@ -7,6 +7,7 @@ import logging
 import os
 import stat
 
+from codemojex.config.env_file import private_mode
 from codemojex.config.sources import settings_file
 
 log = logging.getLogger(__name__)
@@ -15,15 +16,14 @@ log = logging.getLogger(__name__)
 def restrict_settings_file() -> None:
     """Remove other users' access to the settings file, if this account owns it and can change it.
 
-    The group keeps its access, because a service's account may depend on it. Another account's file is left alone,
-    even by root, because this process cannot know who else needs it.
+    Another account's file is left alone, even by root, because this process cannot know who else needs it.
     """
     if (path := settings_file()) is None:
         return
     with contextlib.suppress(OSError):  # the file may be missing, or on a read-only mount
         status = path.stat()
         if stat.S_ISREG(status.st_mode) and status.st_uid == os.geteuid() and status.st_mode & stat.S_IRWXO:
-            path.chmod(stat.S_IMODE(status.st_mode) & ~stat.S_IRWXO)
+            path.chmod(private_mode(status))
             log.info(
                 "removed other users' access to the settings file: %s",
                 path,

@@ -89,7 +89,7 @@ async def test_init_keeps_existing_settings_unless_replace_is_given(init, short_
     assert written.startswith(
         f"# TELEGRAM_TOKEN= mine\nTELEGRAM_TOKEN={token}\nLOG_LEVEL=ERROR # quiet\nOTHERS='a b'\n"
     )
-    assert file.stat().st_mode & 0o777 == 0o640
+    assert file.stat().st_mode & 0o777 == 0o600
     assert (short_folder / "x").exists()
     assert refused.returncode == unknown.returncode == 1
     assert "LOG_LEVEL" in refused.stderr
