@@ -21,6 +21,7 @@ from codemojex.testing.hint_leaks import HintLeakScan
 from codemojex.testing.logs import Log, kept_log
 from codemojex.testing.own_input import OwnInput
 from codemojex.testing.secret_search import Leak, pattern_of, unescaped
+from codemojex.testing.setup import SECRET
 
 # `Leak`, `Log` and `kept_log` are defined in other modules and re-exported here.
 __all__ = ["Leak", "LeakScan", "Log", "kept_log"]
@@ -68,12 +69,23 @@ class LeakScan:
         """The number of texts searched so far."""
 
     async def look(self) -> list[Leak]:
-        """Return the leaks since the last scan, and any in the queue's current contents."""
+        """Return the leaks since the last scan, and any in the queue's current contents.
+
+        Raises:
+            ValueError: a game has the fixture's default secret, whose leaks the scan would miss.
+        """
         outputs = [*self._new_requests(), *self._new_lines()]
         async for key, text in queues.contents(self._game.app.settings):
             outputs.append(_Output(self._game.clock(), f"queue key {key}", text))
         self.searched += len(outputs)
         games = await self._game.app.store.read(self._refresh)
+        if self._game.app.overrides.fixed_secret == tuple(SECRET) and any(
+            game.secret == SECRET and game.secret in game.keyboard for game in games
+        ):
+            raise ValueError(
+                "The scan cannot tell the default secret from the keyboard that contains it. "
+                "Mark the test with @pytest.mark.game(secret=None)."
+            )
         apps = self._game.miniapps
         await apps.scan()
         leaks, self._api_leaks_reported = apps.leaks[self._api_leaks_reported :], len(apps.leaks)

@@ -13,6 +13,7 @@ from tests.miniapp.scenes import scene
 from tests.support.wording import message_text
 
 
+@pytest.mark.game(secret=None, dice=1)
 async def test_scan_reports_a_hint_in_the_chat_of_anyone_but_its_taker(game):
     group = await game.group("Fruit", "Ada", "Bo")
     for member in (group.ada, group.bo):

@@ -96,6 +96,15 @@ async def test_leak_scan_ignores_a_secret_revealed_after_the_game(game):
     assert await scan.look() == []
 
 
+async def test_leak_scan_refuses_to_pass_a_game_with_the_default_secret(game):
+    ada, scan = await game.person("Ada"), LeakScan(game)
+    await ada.says("/new")
+    await post(game, "sendMessage", chat_id=ada.id, text=f"psst: {ada.chat.secret}")
+
+    with pytest.raises(ValueError, match="secret=None"):
+        await scan.look()
+
+
 async def places_of_leaks(scan) -> set[str]:
     return {leak.where for leak in await scan.look()}
 
