@@ -14,7 +14,7 @@ def test_other_users_lose_their_access_once_the_plan_is_confirmed(server):
     server.deploy(code=1)
     assert file.stat().st_mode & 0o777 == 0o664
     server.deploy("--yes")
-    assert file.stat().st_mode & 0o777 == 0o660
+    assert file.stat().st_mode & 0o777 == 0o600
 
 
 def test_a_reference_that_only_this_shell_can_resolve_is_refused(server):
