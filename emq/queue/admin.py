@@ -470,7 +470,10 @@ class Admin:
         require_row(reply, id)
 
     async def dedup_owner(self, dedup_id: str) -> str | None:
-        """Return the id of the job that holds a deduplication key, or ``None`` if the key is free."""
+        """Return the id of the job that holds a deduplication key, or ``None`` if the key is free.
+
+        The server stores a task's key as ``task:NAME:KEY``. Pass that form, which the console shows too.
+        """
         owner = await self._conn.command("GET", self._keys.dedup(dedup_id))
         return None if owner is None else bytes(owner).decode(errors="replace")
 

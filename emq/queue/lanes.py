@@ -445,6 +445,9 @@ class Lanes(QueueBase):
     async def weight(self, group: Lane, jobs_a_turn: int) -> None:
         """Set how many jobs are claimed from a lane in each turn, from 1 (the default) to 1,000.
 
+        If payloads are so large that they fill a worker's claim, every lane is still served, but the shares are
+        approximate.
+
         Source: lua/lane_weight.lua
         """
         if type(jobs_a_turn) is not int or not 1 <= jobs_a_turn <= MAX_WEIGHT:

@@ -42,6 +42,13 @@ T = TypeVar("T")
 class Outbox(AppOutbox):
     """An app's outbox table, in PostgreSQL or SQLite. Creating it contacts no database.
 
+    A transaction may belong to another engine, if that has the same host and database name. A session with ``binds``
+    writes the job through the bind that connects to this database. On SQLite, a job that is enqueued in a savepoint
+    commits only with the outer transaction.
+
+    After a commit, the process wakes a worker through the queue server, and waits up to a second at exit to do so.
+    Without that message, as after ``os._exit``, the job waits until a worker next polls the table.
+
     Args:
         engine: the engine through which workers and job handles read the table, or a function that returns it, such as
             ``lambda: db.engine`` for Flask-SQLAlchemy.

@@ -2,6 +2,11 @@
 
 Enable it with ``addopts = -p emq.testing``. From then on, no app reaches its real server. Async tests need
 ``pytest-asyncio``.
+
+In a test with ``@pytest.mark.emq_real_server``, apps use their own URLs. The mark applies to a wider fixture only if
+the fixture's whole class or module has it.
+
+freezegun does not affect the server's clock. While it has frozen the time, the timeouts of tasks do not expire.
 """
 
 from __future__ import annotations
@@ -108,9 +113,9 @@ def emq_worker(emq_server: str) -> Iterator[Callable[..., WorkerStats]]:
     was given. Async connectors that were already open, and processes that the test starts, are not redirected.
 
     The function takes an app, with ``options``, ``skip_delays`` or ``raise_errors``. It runs the app's queues in turn,
-    including those that calls have chosen. Or it takes a queue's name or an `emq.sync.Queue`, followed by the other
-    arguments of `run_until_empty`. Each call enters the app's lifespan, and all the calls of one test use the same
-    event loop.
+    including those that calls have chosen, and skips the same time in all of them. Or it takes a queue's name or an
+    `emq.sync.Queue`, followed by the other arguments of `run_until_empty`. Each call enters the app's lifespan, and all
+    the calls of one test use the same event loop.
     """
 
     def run(queue: App | str | sync.Queue, /, *args: Any, **kwargs: Any) -> WorkerStats:
