@@ -1,5 +1,7 @@
 ### La Mini App. Estos mensajes son texto plano, no HTML. La página les da formato por sí misma, así que solo pueden
-### La barra superior y los menús
+### contener texto y variables, y como mucho un selector sobre $n.
+
+## La barra superior y los menús
 
 app-title-solo = Nivel { $level }
 app-title-challenge = Duelo

@@ -1,5 +1,7 @@
 ### The Mini App. These messages are plain text, not HTML. The page formats them itself, so a message may contain
-### The top bar and menus
+### only text and variables, optionally inside one selector on $n.
+
+## The top bar and menus
 
 app-title-solo = Nível { $level }
 app-title-challenge = Desafio
