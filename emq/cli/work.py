@@ -86,7 +86,10 @@ def work(
     processes: Annotated[
         int | None,
         typer.Option(
-            min=1, max=MAX_PROCESSES, help="Run N worker processes under a supervisor that restarts them."
+            min=1,
+            max=MAX_PROCESSES,
+            help="Run N worker processes under a supervisor that restarts them. If one crashes during a shutdown or "
+            "with --until-empty, the exit code is 1. The counts of --json omit the jobs of a process that crashed.",
         ),
     ] = None,
     concurrency: Annotated[

@@ -78,7 +78,8 @@ class Worker:
     which runs at most once. When a lease is lost, ``job.lease.held`` becomes false and the worker records no outcome
     for that job. A handler call is cancelled once the leases of all its jobs are lost.
 
-    Use a worker only from its own event loop. Only :attr:`stuck` may be read from another thread.
+    Use a worker only from its own event loop. Only :attr:`stuck` may be read from another thread. Do not run a worker
+    in a process that gevent has patched, because the thread that extends its leases cannot start there.
 
     Args:
         queue: the queue to process, from ``conn.queue``. The worker opens one more connection to extend leases,

@@ -2,6 +2,9 @@
 
 If a job's lease expires and the job has not been marked, it is known not to have run. A job with a single attempt can
 then be claimed again instead of being dead-lettered.
+
+A job with ``process=True`` is marked before its child process starts, so a crash during that startup dead-letters it.
+A Django task needs no separate request, because the checkpoint that it stores when it starts also marks it.
 """
 
 from __future__ import annotations
