@@ -10,6 +10,7 @@ from .. import sync
 from ..durations import Duration
 from ..errors import MalformedArgument, MalformedId
 from ..keys import Keyspace
+from ..queue.dropped_calls import watched
 from ..queue.lane_names import Lane, resolve, with_name
 from ..queue.outgoing import send_one
 from ..queue.send_options import SendOptions
@@ -72,6 +73,7 @@ class AppSender(Generic[P, R]):
         id, duplicate = queue._enqueue(send_one, payload, options, attempts=task.attempts)
         return SyncTaskHandle(queue, id, task, duplicate)
 
+    @watched
     async def aenqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskHandle[R]:
         """Like `enqueue`, without blocking the event loop. The handle's methods are awaited too."""
         if self._transaction is not None:

@@ -20,6 +20,7 @@ from ..durations import Duration
 from ..errors import EmqError, MalformedArgument
 from ..keys import Keyspace
 from ..outbox.store import AppOutbox
+from ..queue.dropped_calls import watched
 from ..support.background import is_async
 from ..support.signatures import signature
 from ..support.stamps import module_stamp
@@ -160,6 +161,7 @@ class App:
         require_calls(self, batch := list(calls), "enqueue_many")
         return enqueue_calls(batch) if batch else []
 
+    @watched
     async def aenqueue_many(self, calls: Iterable[PreparedCall[R]]) -> list[TaskHandle[R]]:
         """Like `enqueue_many`, without blocking the event loop. The handles' methods are awaited too."""
         require_calls(self, batch := list(calls), "aenqueue_many")

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, ClassVar, Generic, TypeVar
 from ..durations import Duration, to_ms
 from ..outbox.store import Store
 from ..outbox.tracking import Tracker
+from ..queue.dropped_calls import watched
 from ..queue.validation import raise_if_refused
 from ..results import Refused
 from ..support.background import run_now
@@ -94,6 +95,7 @@ class TaskHandle(_Handle[R]):
         """
         return await self._result(timeout)
 
+    @watched
     async def cancel(self) -> None:
         """Cancel the job, whether it is waiting or running; see `emq.Queue.cancel`.
 

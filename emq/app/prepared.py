@@ -12,6 +12,7 @@ from ..errors import MalformedArgument
 from ..ids import mint
 from ..outbox.rows import new_row
 from ..outbox.store import AppOutbox
+from ..queue.dropped_calls import watched
 from ..queue.flows import Child, OnDeath
 from ..queue.jobs import Queue
 from ..queue.lane_names import NO_LANE
@@ -102,6 +103,7 @@ class PreparedCall(Generic[R]):
         """
         return enqueue_calls([self])[0]
 
+    @watched
     async def aenqueue(self) -> TaskHandle[R]:
         """Like `enqueue`, without blocking the event loop."""
         return (await aenqueue_calls([self]))[0]

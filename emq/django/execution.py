@@ -18,6 +18,7 @@ from django.core.exceptions import ImproperlyConfigured
 from ..app.definition import TaskDefinition
 from ..app.job import HeldJob
 from ..errors import EmqError, LeaseLost
+from ..queue.dropped_calls import call_checked
 from ..results import Again, Dead, Later, Result, described
 from ..worker.fates import Fate, fate_of
 from ..worker.integrations.django_state import with_own_state
@@ -137,7 +138,7 @@ class Execution:
         """Call a plain ``def`` function between Django's signals."""
         result = self._send(signals.task_started)
         try:
-            self._succeed(self._call(result))
+            self._succeed(call_checked(self._call, result))
         except BaseException as error:
             self._fail(error)
             raise

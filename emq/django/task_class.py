@@ -7,6 +7,7 @@ from functools import wraps
 from typing import TYPE_CHECKING, Any
 
 from ..app.celery_hints import getattr_with, refusing_options
+from ..queue.dropped_calls import watched
 from .celery_hints import CALL_OPTIONS, TASK_ATTRIBUTES, TASK_OPTIONS
 from .framework import base
 
@@ -29,6 +30,11 @@ class Task(base.Task):  # type: ignore[misc]
 
     __init__ = refusing_options("@task", TASK_OPTIONS | _OLD_BACKPORT_OPTIONS)(_inherited("__init__"))
     using = refusing_options("using()", CALL_OPTIONS)(_inherited("using"))
+
+    @watched
+    async def aenqueue(self, /, *args: Any, **kwargs: Any) -> Any:
+        """Like ``enqueue``, without blocking the event loop."""
+        return await super().aenqueue(*args, **kwargs)
 
     # Django's class refuses every assignment, so `mock.patch` could not replace `enqueue`. Its fields stay frozen.
 

@@ -22,6 +22,7 @@ from ..durations import Duration, Milliseconds, as_seconds
 from ..errors import Closed
 from ..queue import admin, dead_letters, flows, jobs, lanes, repeats
 from ..queue.connector import Connector
+from ..queue.dropped_calls import watched
 from ..queue.jobs import Enqueues, send_until_landed
 from ..queue.views import State
 from ..results import Verdict
@@ -158,6 +159,7 @@ class _Blocking(Generic[Target_co]):
             return self.call(lambda target: operation(target, *args, **kwargs))
         return run_now(operation(self._resolve(direct), *args, **kwargs))
 
+    @watched
     async def acall(self, operation: Callable[[Target_co], Awaitable[T]]) -> T:
         """Like `call`, but await it on any event loop."""
         thread = self._producer.line()

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 from ...app.job import HeldJob
 from ...app.sync_job import SyncJob
+from ...queue.dropped_calls import call_checked
 from ...results import DONE
 from ...support.background import is_async
 from ..handlers import with_middleware
@@ -70,7 +71,9 @@ class Runner:
 
     def invoke(self, job: HeldJob, values: Any) -> Any:
         """Pass the arguments to the task's function."""
-        return self.task.arguments.call(job, values)
+        if self.task.is_async:
+            return self.task.arguments.call(job, values)
+        return call_checked(self.task.arguments.call, job, values)
 
     async def in_thread(self, function: Callable[[], object]) -> object:
         """Return the result of a blocking function."""

@@ -60,6 +60,31 @@ async def test_a_task_finishes_exactly_when_its_job_dies(valkey_url, jobs, error
     assert result.is_finished == (state == "dead")
 
 
+@pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+async def test_a_def_task_that_drops_an_aenqueue_fails(valkey_url, jobs):
+    def forget_to_await() -> None:
+        task.aenqueue()
+
+    def on_finished(task_result, **_) -> None:
+        finished.append(task_result.status)
+
+    finished = []
+    with django_project(valkey_url, [jobs.name], None):
+        from emq.django.framework import signals
+
+        task = django_task(forget_to_await, queue_name=jobs.name)
+        result = in_view(task.enqueue)
+        signals.task_finished.connect(on_finished)
+        try:
+            await emq.Worker(jobs, django_handler()).run(until_empty=True)
+        finally:
+            signals.task_finished.disconnect(on_finished)
+        in_view(result.refresh)
+
+    assert finished == ["FAILED"]
+    assert "aenqueue() without awaiting it" in result.errors[-1].traceback
+
+
 @pytest.fixture
 def finished(valkey_url, jobs):
     """Configure Django. Each ``task_finished`` adds its status, its last error and the exception being handled."""

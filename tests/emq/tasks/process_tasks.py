@@ -88,3 +88,7 @@ def own_options() -> tuple[bool, int | None]:
 def wait_for(url: str, queue: str, id: str) -> None:
     with emq.sync.Producer(url) as producer:
         producer.queue(queue).result(id, within_s=1)
+
+
+def forget_to_await() -> None:
+    whoami.aenqueue(date.min)
