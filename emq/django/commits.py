@@ -5,6 +5,7 @@ An unsent task exists only in the ``on_commit`` callbacks of those transactions,
 
 from __future__ import annotations
 
+import bisect
 import contextlib
 import logging
 from collections.abc import Callable
@@ -36,7 +37,19 @@ def send_after_commits(
     encode_payload(job.payload)  # an oversized call must raise now, while the caller can still roll back
     unsent = UnsentTask(job, task, send, aliases, outbox_database)
     for alias in aliases:
-        transaction.on_commit(_Callback(unsent, alias), alias)
+        _on_commit_before_others(_Callback(unsent, alias))
+
+
+def _on_commit_before_others(callback: _Callback) -> None:
+    """Register a callback after emq's earlier ones, but before all others.
+
+    If a callback raises, Django skips the later ones, although the transaction has committed. emq's never raise.
+    """
+    transaction.on_commit(callback, callback.alias)
+    entries = connections[callback.alias].run_on_commit
+    entry = entries.pop()
+    position = bisect.bisect_left(entries, True, key=lambda each: not isinstance(each[1], _Callback))
+    entries.insert(position, entry)
 
 
 def find_unsent(queue: str, job_id: str) -> UnsentTask | None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import sqlite3
 from collections.abc import Iterator
+from functools import partial
 
 import pytest
 from asgiref.sync import async_to_sync
@@ -16,6 +17,8 @@ from sqlalchemy import make_url
 import emq
 from emq.errors import MalformedPayload, OutboxError
 from emq.limits import VALUE_BYTES
+from emq.queue.outgoing import Outgoing
+from emq.queue.send_options import SendOptions
 from tests.emq.django.in_process import DATABASE, django_project, django_task
 from tests.support.log_events import records
 
@@ -181,16 +184,17 @@ def test_only_the_whole_id_finds_an_unsent_task(task):
 
 @without_outbox
 def test_a_failed_send_is_logged_and_skips_no_other_callback(task, sent, monkeypatch, caplog):
-    async def refuse(*args):
+    async def refuse_once(*args):
+        monkeypatch.undo()
         raise emq.NotSent("the server is down")
 
-    monkeypatch.setattr(emq.Queue, "_enqueue_one", refuse)
+    monkeypatch.setattr(emq.Queue, "_enqueue_one", refuse_once)
     with pytest.raises(emq.NotSent):
         task.enqueue()
 
+    monkeypatch.setattr(emq.Queue, "_enqueue_one", refuse_once)
     with atomic(OTHER):
         lost = task.enqueue("hunter2")
-        transaction.on_commit(monkeypatch.undo, OTHER)
         kept = task.enqueue()
 
     (error,) = records(caplog, "emq.django.send_failed")
@@ -199,6 +203,32 @@ def test_a_failed_send_is_logged_and_skips_no_other_callback(task, sent, monkeyp
     assert "the server is down" in error.getMessage()
     assert "hunter2" not in caplog.text
     assert (sent(), exists(lost), exists(kept)) == (1, False, True)
+
+
+@either_way
+def test_another_callback_that_raises_does_not_prevent_the_send(task, sent):
+    with pytest.raises(ZeroDivisionError), atomic(OTHER):  # noqa: PT012
+        for _ in range(2):
+            transaction.on_commit(lambda: 1 / 0, OTHER)
+            task.enqueue()
+            with rolled_back(OTHER):
+                task.enqueue()
+
+    assert sent() == 2
+
+
+@without_outbox
+def test_tasks_are_sent_in_their_order_and_other_callbacks_keep_theirs(task):
+    from emq.django.commits import send_after_commits
+
+    calls = []
+    with atomic(OTHER):
+        for number in range(3):
+            transaction.on_commit(partial(calls.append, f"callback {number}"), OTHER)
+            job = Outgoing("mail", emq.mint("JOB"), "{}", SendOptions())
+            send_after_commits(job, "greet", partial(calls.append, f"task {number}"), None)
+
+    assert calls == [f"{kind} {number}" for kind in ("task", "callback") for number in range(3)]
 
 
 @either_way
