@@ -67,6 +67,14 @@ def _check_outbox(backend: Any, setting: str) -> Iterator[Any]:
     if not apps.is_installed(APP_NAME):
         hint = f"Add {APP_NAME!r} to INSTALLED_APPS, and run migrate."
         yield checks.Error("The OUTBOX option needs its table.", hint=hint, obj=setting, id="emq.E006")
+    if _is_in_tenant_schemas(database):
+        yield checks.Error(
+            f"TENANT_APPS must not contain {APP_NAME!r}, because no worker reads a tenant's own outbox table.",
+            hint="List it only in SHARED_APPS. Then move the rows of each tenant's emq_outbox table to the one in the "
+            "public schema, and drop the tenant's table.",
+            obj=setting,
+            id="emq.E010",
+        )
     for other in task_backends.all():
         if (
             isinstance(other, type(backend))
@@ -80,3 +88,10 @@ def _check_outbox(backend: Any, setting: str) -> Iterator[Any]:
                 obj=setting,
                 id="emq.E007",
             )
+
+
+def _is_in_tenant_schemas(database: object) -> bool:
+    """Return whether django-tenants creates an outbox table in each tenant's schema of this database."""
+    return database == getattr(settings, "TENANT_DB_ALIAS", "default") and any(
+        entry in (APP_NAME, f"{APP_NAME}.apps.OutboxConfig") for entry in getattr(settings, "TENANT_APPS", ())
+    )

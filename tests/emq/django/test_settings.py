@@ -7,6 +7,7 @@ import sqlite3
 from pathlib import Path
 
 import pytest
+from django.conf import settings
 from django.db import connections, transaction
 from sqlalchemy import make_url
 
@@ -47,6 +48,24 @@ def test_the_db_option_replaces_the_urls_database(backend_with, monkeypatch, var
     endpoint = parse_url(backend.url)
     assert (endpoint.hosts, endpoint.options.get("db")) == (((host, 6379),), db)
     assert backend.check() == []
+
+
+@pytest.mark.parametrize(
+    ("tenancy", "outbox", "ids"),
+    [
+        ({"TENANT_APPS": ["shop", "emq.django.outbox"]}, True, ["emq.E010"]),
+        ({"TENANT_APPS": ("emq.django.outbox.apps.OutboxConfig",)}, True, ["emq.E010"]),
+        ({"TENANT_APPS": ["emq.django.outbox"], "TENANT_DB_ALIAS": DATABASE}, DATABASE, ["emq.E010"]),
+        ({"TENANT_APPS": ["emq.django.outbox"]}, DATABASE, []),
+        ({"TENANT_APPS": ["emq.django.outbox"]}, False, []),
+        ({"TENANT_APPS": ["shop", "emq.django"], "SHARED_APPS": ["emq.django.outbox"]}, True, []),
+    ],
+)
+def test_an_outbox_table_in_each_tenants_schema_fails_the_check(backend_with, tenancy, outbox, ids):
+    for name, value in tenancy.items():
+        setattr(settings, name, value)
+
+    assert [error.id for error in backend_with(OUTBOX=outbox).check()] == ids
 
 
 @pytest.mark.parametrize("db", [-1, True, "", "nine", 1.5, "9&protocol=2"])
