@@ -55,7 +55,7 @@ _WORKER_MODULES = (
 
 
 class _OutcomeReader:
-    """Interprets a handler's return value. Any value other than an outcome means that the job is done."""
+    """Interprets a handler's return value. A value that is neither an outcome nor a failure means "done"."""
 
     def __init__(self) -> None:
         self._has_warned = False
@@ -64,6 +64,11 @@ class _OutcomeReader:
         """Return the outcome of one job."""
         if isinstance(answer, _OUTCOME_TYPES):
             return answer
+        if _has_failure(answer):  # a retry would return the same, and repeat the rest of a batch
+            return Dead(
+                f"the handler returned a failure that is not an outcome ({type(answer).__name__}); raise the error, "
+                "or return emq.Again() or emq.Dead(reason), in a dict by job id if the handler takes a batch"
+            )
         if answer is not None and not self._has_warned:
             self._has_warned = True
             log.warning(
@@ -78,7 +83,7 @@ class _OutcomeReader:
         """Return the outcome of each job in a batch."""
         if not isinstance(answer, Mapping):
             return dict.fromkeys([job.id for job in jobs], self.outcome(jobs[0], answer))
-        if not any(isinstance(value, _OUTCOME_TYPES) for value in answer.values()):
+        if not any(isinstance(value, _OUTCOME_TYPES) or _is_failure(value) for value in answer.values()):
             return dict.fromkeys([job.id for job in jobs], self.outcome(jobs[0], answer or None))
         job_ids = {job.id for job in jobs}
         default: Outcome = DONE
@@ -91,6 +96,18 @@ class _OutcomeReader:
             log.error("invalid batch result: %s", message, extra={"event_key": "emq.worker.unknown_ids"})
             default = Again(error=message)
         return {job.id: self.outcome(job, answer.get(job.id, default)) for job in jobs}
+
+
+def _is_failure(value: object) -> bool:
+    """Return whether a value is an exception or the class of one. `Again`, `Later` and `Dead` are exceptions too."""
+    return issubclass(value if isinstance(value, type) else type(value), BaseException)
+
+
+def _has_failure(answer: object) -> bool:
+    """Return whether a value is a failure, or a collection that contains one, as `asyncio.gather` can return."""
+    if isinstance(answer, Mapping):
+        return any(map(_is_failure, answer.values()))
+    return any(map(_is_failure, answer)) if isinstance(answer, list | tuple | set) else _is_failure(answer)
 
 
 def each(

@@ -83,7 +83,7 @@ async def test_timeout_inside_a_handler_is_an_ordinary_failure(
     assert worker.stats.retried == 1
 
 
-@pytest.mark.parametrize("garbage", [42, "done", ["a"], True])
+@pytest.mark.parametrize("garbage", [42, "done", ["a"], True, [DONE, None], {"sent": 3}])
 @pytest.mark.parametrize("mode", ["handler", "batch"])
 async def test_non_outcome_return_value_completes_the_job_and_is_logged_once(
     conn: emq.Connector,
@@ -126,6 +126,38 @@ async def test_non_outcome_value_in_a_batch_result_completes_its_job(
     (warning,) = records(caplog, "emq.worker.unknown_outcome")
     assert warning.args == ("str",)
     assert third
+
+
+@pytest.mark.parametrize("mode", ["handler", "batch"])
+@pytest.mark.parametrize(
+    "failure", [Again, OSError("hunter2"), [DONE, Again()], (Dead("no"),), [OSError()]], ids=repr
+)
+async def test_a_failure_that_is_not_an_outcome_dead_letters_the_job(
+    jobs: emq.Queue, failure: object, mode: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    (id,) = await enqueued(jobs, 1)
+
+    async def handle(_: object) -> object:
+        return failure
+
+    how: dict[str, Any] = {mode: handle}
+    await (worker := Worker(jobs, options=SOON, **how)).run(until_empty=True)
+
+    assert (worker.stats.completed, worker.stats.retried) == (0, 0)
+    with pytest.raises(emq.Died, match="not an outcome"):
+        await jobs.result(id)
+    assert "hunter2" not in caplog.text
+
+
+async def test_an_exception_in_a_batch_result_dead_letters_only_its_job(jobs: emq.Queue) -> None:
+    ids = await enqueued(jobs, 3)
+
+    async def handle(batch: Sequence[HeldJob]) -> object:
+        return {ids[0]: OSError(), ids[1]: None}
+
+    await Worker(jobs, batch=handle, options=SOON).run(until_empty=True)
+
+    assert [await jobs.admin.state(id) for id in ids] == ["dead", "completed", "completed"]
 
 
 async def test_unknown_id_in_a_batch_result_retries_the_unmentioned_jobs(
