@@ -1,19 +1,25 @@
 """Serves fakeredis, as a fallback when no real server is installed. Nothing is written to disk.
 
 Run as a file, in its own process. ``python -P fakeredis_server.py SOCKET`` serves on a Unix socket, to which only this
-user can connect. Without ``SOCKET``, it serves on a free loopback port, to which every local user can connect.
+user can connect. Without ``SOCKET``, it serves on a free loopback port, and requires a random password.
 """
 
+import contextlib
 import os
+import secrets
 import select
 import signal
 import socket
 import sys
 import threading
+import time
 from pathlib import Path
 from typing import Any
 
 from fakeredis import TcpFakeServer
+
+_LOGIN_BYTES = 512
+_LOGIN_WAIT_S = 1.0
 
 
 class _Connection(socket.socket):
@@ -52,6 +58,39 @@ class _Server(TcpFakeServer):
         return connection, ("client", next(self.client_ids))
 
 
+class _LoopbackServer(_Server):
+    """Serves only the connections that begin with the password, because every local user can reach the port.
+
+    fakeredis checks a password that a client sends, but also serves a client that sends none.
+    """
+
+    def __init__(self) -> None:
+        super().__init__(socket.AF_INET, ("127.0.0.1", 0))
+        self.password = secrets.token_hex(16).encode()
+        self.fake_server.config[b"requirepass"] = self.password
+
+    def finish_request(self, request: Any, client_address: Any) -> None:
+        """Serve or refuse a connection, in its own thread."""
+        with contextlib.suppress(ConnectionError):
+            if self._begins_with_password(request):
+                super().finish_request(request, client_address)
+            else:
+                request.recv(
+                    _LOGIN_BYTES
+                )  # closing with unread data would reset the connection before the reply
+                request.sendall(b"-NOAUTH Authentication required.\r\n")
+
+    def _begins_with_password(self, connection: socket.socket) -> bool:
+        """Look at a connection's first bytes without consuming them. A login may arrive in several parts."""
+        select.select([connection], [], [])
+        deadline = time.monotonic() + _LOGIN_WAIT_S
+        while self.password not in (first_bytes := connection.recv(_LOGIN_BYTES, socket.MSG_PEEK)):
+            if not first_bytes or time.monotonic() > deadline:
+                return False
+            time.sleep(0.01)
+        return True
+
+
 def main(path: str) -> None:
     """Serve on a Unix socket until a signal ends this process."""
     os.umask(0o177)
@@ -61,11 +100,11 @@ def main(path: str) -> None:
 
 
 def serve_on_loopback() -> None:
-    """Print a free port, and serve on it until the input ends, which also happens if the parent is killed."""
+    """Print the server's URL, and serve until the input ends, which also happens if the parent is killed."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent still needs the server while it handles Ctrl-C
-    server = _Server(socket.AF_INET, ("127.0.0.1", 0))
+    server = _LoopbackServer()
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    os.write(sys.stdout.fileno(), b"%d\n" % server.server_address[1])
+    os.write(sys.stdout.fileno(), b"redis://:%s@127.0.0.1:%d\n" % (server.password, server.server_address[1]))
     sys.stdin.read()
     os._exit(0)  # a normal exit would wait for the threads of the connections
 

@@ -69,7 +69,7 @@ def fake_argv(socket: Path) -> list[str]:
 
 @contextlib.contextmanager
 def fakeredis_on_loopback() -> Iterator[str]:
-    """Serve fakeredis on a free loopback port, and yield its URL. It has no password, so use it only for tests.
+    """Serve fakeredis on a free loopback port, and yield its URL, which contains a random password.
 
     Raises:
         NoServer: fakeredis is not installed, or did not start.
@@ -81,12 +81,12 @@ def fakeredis_on_loopback() -> Iterator[str]:
         tempfile.TemporaryFile() as log,
         subprocess.Popen(argv, stdin=pipe, stdout=pipe, stderr=log) as server,
     ):
-        if not (port := cast("IO[bytes]", server.stdout).readline()):
+        if not (url := cast("IO[bytes]", server.stdout).readline()):
             server.wait()
             log.seek(0)
             last_line = log.read().decode(errors="replace").strip().rpartition("\n")[2]
             raise NoServer(f"fakeredis exited with code {server.returncode} during startup: {last_line}")
-        yield f"redis://127.0.0.1:{int(port)}"  # leaving the block closes the server's input, which ends it
+        yield url.decode().strip()  # leaving the block closes the server's input, which ends it
 
 
 def repair_command(program: Program, file: Path) -> str:

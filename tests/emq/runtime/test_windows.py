@@ -114,6 +114,21 @@ def test_queue_server_uses_a_loopback_port_and_reaches_silent_subscribers() -> N
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("no_unix_sockets", "no_fcntl")
+@pytest.mark.parametrize("protocol", [2, 3])
+def test_loopback_server_runs_no_command_without_its_password(protocol: int) -> None:
+    with queue_server() as url, redis.Redis.from_url(url, protocol=protocol) as client:
+        for login in (b"", b"*2\r\n$4\r\nAUTH\r\n$5\r\nwrong\r\n"):
+            with socket.create_connection(("127.0.0.1", urlsplit(url).port), 10) as stranger:
+                stranger.sendall(login + b"*3\r\n$3\r\nSET\r\n$3\r\nkey\r\n$1\r\n1\r\n")
+                assert stranger.recv(100).startswith(b"-NOAUTH")
+
+        assert client.get("key") is None
+        with emq.sync.Producer(f"{url}?protocol={protocol}") as producer:
+            assert producer.queue("mail").counts().waiting == 0
+
+
+@pytest.mark.slow
 @pytest.mark.usefixtures("no_unix_sockets")
 async def test_loopback_server_exits_when_the_test_process_is_killed() -> None:
     program = """
