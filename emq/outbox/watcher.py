@@ -133,9 +133,10 @@ class Watcher:
         """Log the losses that have been noted since the last call."""
         if self._new_losses:
             log.warning(
-                "the queue server has lost committed jobs, which are sent again (%.500s). Pauses are not restored, so "
-                "a paused backlog runs now. If the server has not restarted or failed over, the workers of two queue "
-                "servers share this outbox table, and can run a job twice; give each server its own",
+                "the queue server has lost committed jobs, which are sent again (%.500s). Pauses and the settings "
+                "of lanes are not restored, so a backlog runs without them. If the server has not restarted or failed "
+                "over, the workers of two queue servers share this outbox table, and can run a job twice; give each "
+                "server its own",
                 ", ".join(f"{queue}: {count:,}" for queue, count in self._new_losses.most_common()),
                 extra={"event_key": "emq.outbox.lost"},
             )

@@ -162,7 +162,8 @@ ADVICE = {
         "Restore the database or the queue server, as the error says. Committed jobs stay in the table."
     ),
     "emq.outbox.lost": (
-        "After a restart or failover, pause again what was paused. Otherwise, give each queue server its own table."
+        "After a restart or failover, set pauses and the limits, rates and weights of lanes again. "
+        "Otherwise, give each queue server its own table."
     ),
     "emq.outbox.no_receipts": "Add `~emq:receipts:*` to the account's ACL.",
     "emq.outbox.refused": "Correct the cause in the message, or delete the job's row in `emq_outbox`.",
