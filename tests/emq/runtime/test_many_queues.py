@@ -20,6 +20,7 @@ from emq.keys import Keyspace, slot
 from emq.worker.leasing.lease_thread import LeaseThread
 from emq.worker.running import loop_guard
 from tests.emq.runtime.conftest import enqueued
+from tests.support.log_events import records
 from tests.support.servers import Kind
 from tests.support.steps import block_for, extend_now
 from tests.support.topologies import clustered, queues_by_node
@@ -106,7 +107,7 @@ async def test_a_frozen_cluster_node_does_not_cost_another_node_s_queue_its_leas
                 os.kill(pid, signal.SIGCONT)
 
 
-async def test_a_blocking_job_is_failed_only_in_its_own_queue(conn, jobs):
+async def test_a_blocking_job_is_failed_only_in_its_own_queue(conn, jobs, caplog):
     async def block(job):
         block_for(bystander, 4 * 3_600)
         eventually(lambda: worker.stuck)
@@ -118,6 +119,10 @@ async def test_a_blocking_job_is_failed_only_in_its_own_queue(conn, jobs):
 
         assert "was blocked" in str(await conn.command("HGETALL", Keyspace(jobs.name).job(id)))
         assert (await bystander._queue.counts()).scheduled == 0
+
+    # Each deputy reports its queue and the number of jobs that it has failed.
+    reports = {(each.args[0], each.args[2]) for each in records(caplog, "emq.worker.loop_blocked")}
+    assert {report for report in reports if report[1]} == {(jobs.name, 1)}
 
 
 async def test_only_a_few_workers_start_at_once_and_a_stop_ends_the_wait(proxy, queue, monkeypatch):
