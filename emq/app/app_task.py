@@ -142,14 +142,18 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
 
         Args:
             delay: run the job after this delay.
-            at: run the job at this time, which must include a time zone.
+            at: run the job at this time, which must include a time zone. Like ``delay``, it follows the server's clock.
             id: the ``id`` of an earlier prepared call. Enqueueing it again creates no second job.
             key: a deduplication key, such as an order's number. Only one unfinished job of this task in the queue can
-                hold it. It cannot be combined with ``delay`` or ``at``.
+                hold it. It cannot be combined with ``delay`` or ``at``. Cancelling a job frees its key at once, even
+                while the job is still stopping. A requeued dead letter takes its key again, unless another job has it.
             ttl: hold the key for this duration, whether or not its job has finished.
-            debounce: run only the last call with this key, once this duration has passed without another call.
+            debounce: run only the last call with this key, once this duration has passed without another call. A job
+                that waits for a retry keeps its count of attempts, so a key that keeps failing still dies. A handle
+                from a transaction has the call's own id, which leads to the job that runs for only five minutes.
             lane: the name of the lane that the job waits in, such as a customer's. It can be text of up to 200
-                characters, an integer or a UUID. An id from `emq.group` also works.
+                characters, an integer or a UUID. An id from `emq.group` also works. Names are compared exactly,
+                including capitals and Unicode forms, but ``7`` and ``"7"`` are the same lane.
             priority: replaces the task's priority.
             transaction: a SQLAlchemy session or connection. The job is written to the app's outbox in its transaction,
                 and runs once that commits. The queue server is not needed.

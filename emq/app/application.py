@@ -65,13 +65,15 @@ class App:
         send.enqueue("ada@example.org")
         await send.aenqueue("ada@example.org")
 
-    An app connects on first use. Threads and event loops can share it, and it reconnects after a fork.
+    An app connects on first use. Threads and event loops can share it, and it reconnects after a fork. It works under
+    gevent, but not under eventlet.
 
     Args:
         url: the queue server, such as ``redis://host:6379/0``. The default is ``$REDIS_URL`` at first use, or else
             the local server.
         lifespan: a function that returns an async context manager. Each worker process enters it before its first job,
-            and exits it after its last. Tasks read the yielded value as ``job.state``.
+            and exits it after its last. Tasks read the yielded value as ``job.state``. Each job starts with its own
+            copy of the ``decimal`` context that the imports and the lifespan left.
         middleware: functions that wrap each job, outermost first. An ``async (job, call_next)`` function runs on the
             worker's event loop, and what it returns or raises is the job's outcome. A plain ``(job)`` function returns
             a context manager, which is entered after those, in the thread that runs the task. It receives a `SyncJob`.
@@ -217,7 +219,8 @@ class App:
             timeout: the time limit of one attempt. The default is the worker's, none.
             backoff: the delay before a retry: a fixed duration, or a function such as `emq.exponential`. The default
                 is the worker's, which doubles from a second to a minute.
-            process: run each job in a child process, which is killed on timeout or cancellation.
+            process: run each job in a child process, which is killed on timeout or cancellation. The child imports the
+                task's module, so define the task at its top level, and guard a script with ``__name__ == "__main__"``.
             strict: refuse even the conversions that an annotation asks for, such as a tuple for a ``list``.
             finish: a stopping worker waits for a running job, instead of interrupting it after the grace period.
             cron: enqueue a call without arguments on this schedule, such as ``0 9 * * 1-5``.
@@ -231,7 +234,8 @@ class App:
                 enqueues that task with the job's arguments, at least once.
             remember: how long the result and the id of a completed job are kept. The default is the worker's, five
                 minutes. A shorter time hides the result sooner, but the id stays taken for five minutes, or for the
-                worker's time if that is less.
+                worker's time if that is less. With 0, no result is stored, except for a flow's parent. The worker that
+                completes a job applies the value in its own code, so a new value also holds for waiting jobs.
 
         Workers register a schedule, a limit or a rate when they start. They withdraw it about a minute after the last
         worker that declares it has stopped.

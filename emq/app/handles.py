@@ -65,7 +65,11 @@ class _Handle(Generic[R]):
 
 
 class TaskHandle(_Handle[R]):
-    """An enqueued call of a task, with its ``id``. Its methods are awaited."""
+    """An enqueued call of a task, with its ``id``. Its methods are awaited.
+
+    To a handle, the job of another task is absent. It accepts a job whose task is unknown: a raw job, one that
+    middleware completed without running its task, or one that a release before 0.12.0 completed or cancelled.
+    """
 
     async def status(self) -> State:
         """Return the job's state, which is ``ABSENT`` if its result has expired or it belongs to another task."""
