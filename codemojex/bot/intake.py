@@ -315,7 +315,9 @@ class Intake:
         if isinstance(error, UncertainCommit):
             return False  # only the commit failed, so the updates are not at fault
         if isinstance(error, StoreError) and not is_disconnect(error):
-            return False  # database errors other than a disconnect are not specific to this batch
+            # Other database errors, such as a failover or a missing privilege, are not specific to this batch and may
+            # be temporary. The batch is retried, because skipping it would lose guesses.
+            return False
         try:
             await self._store.transact(lambda tx: record_write_check(tx, self._clock()))
         except StoreError:

@@ -43,6 +43,7 @@ class CatchUp:
     """Tracks whether this process has listened to Telegram for long enough to have received the delayed messages.
 
     The number of waiting messages is not used, because a busy bot always has some, and would never end a game.
+    A start, standby, maintenance, a failed poll, delivery or commit, and a stalled sweep all restart the period.
     A process that does not call `follow`, such as a worker, never catches up.
 
     Args:

@@ -68,7 +68,10 @@ class Language:
         return Html(format_list(items, locale=self._locale))
 
     def time_of_day(self, timestamp: int) -> Html:
-        """Format a Unix time as a time of day. Telegram shows it in the reader's time zone; older clients show UTC."""
+        """Format a Unix time as a time of day. Telegram shows it in the reader's time zone; older clients show UTC.
+
+        The tag requires Bot API 9.5. If an older server rejects it, the sender resends the message as plain text.
+        """
         clock = datetime.fromtimestamp(timestamp, UTC).strftime("%H:%M")
         return Html(f'<tg-time unix="{timestamp}" format="t">{clock} UTC</tg-time>')
 

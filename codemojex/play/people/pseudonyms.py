@@ -2,7 +2,8 @@
 
 Being forgotten must not grant new guesses or hints. While a shared game is open, a mark links the pseudonym to the
 person. It is an HMAC of their id with a key that the database does not hold, so the rows reveal nothing. If the
-same person plays again, the same mark is computed and they continue where they were.
+same person plays again, the same mark is computed and they continue where they were. The key is the bot token, so a
+new token invalidates every mark.
 """
 
 from __future__ import annotations
