@@ -97,6 +97,7 @@ def audit(
     """Check data consistency and list violations.
 
     By default, it checks open games, pending work, and changes since the last clean audit.
+    Use --all after changing rows by hand or running `notices retry`; allow a few minutes for each million guesses.
     Safe on a live system. Exits with 1 if there is a violation.
     """
     settings = load_admin_settings()

@@ -425,7 +425,10 @@ def queue(
 def console(
     listen: Annotated[
         str,
-        typer.Option(metavar="[HOST:]PORT", help="Address to listen on. The default host is loopback."),
+        typer.Option(
+            metavar="[HOST:]PORT",
+            help="Address to listen on. The default host is loopback; put any other behind a TLS proxy.",
+        ),
     ] = "9280",
     as_json: Json = False,
 ) -> None:

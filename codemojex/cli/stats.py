@@ -30,8 +30,8 @@ _LABELS = {
 def stats(as_json: Json = False) -> None:
     """Show the last seven days, the totals, the size of the database and whether people come back.
 
-    Days are calendar days in DAILY_TZ. Visitors are all who used the bot, whether or not they guessed. The command
-    reads every row.
+    Days are calendar days in DAILY_TZ. Visitors are all who used the bot, whether or not they guessed. A game counts
+    on the day it started, and a daily puzzle is one game. The command reads every row.
     """
     from codemojex.monitoring.queries.days import DayCounter
     from codemojex.monitoring.queries.engagement import engagement

@@ -23,7 +23,12 @@ _PAST_ACTIVITY_BY_ROLE = {
 
 
 class RoleState(StrEnum):
-    """The state of a role across all of its processes; see docs/operating/monitor.md."""
+    """The state of a role across all of its processes; see docs/operating/monitor.md.
+
+    Only `STALLED` (no process is ready) and `DOWN` (there is no process) are failures. `STARTING` and `RESTARTING` are
+    the grace period before either. A role is `UNKNOWN` if it has done work but sent no heartbeat, as after an upgrade
+    or a restore, and while heartbeats cannot be written.
+    """
 
     RUNNING = "running"
     STANDBY = "standby"

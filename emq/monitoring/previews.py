@@ -1,7 +1,8 @@
 """Read jobs for display in bounded memory.
 
 A stored value can be as large as the server allows, whichever client wrote it. The console and the `emq` command
-therefore have the server send only the beginning of each value.
+therefore have the server send only the beginning of each value. The server must still copy the whole value to cut that
+part out, so viewing a value of many megabytes briefly delays its other clients, as claiming that job does.
 """
 
 from __future__ import annotations
