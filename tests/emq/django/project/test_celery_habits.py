@@ -57,3 +57,12 @@ def test_a_test_can_patch_enqueue_but_not_change_a_field(run_tasks):
         add.priority = 1
     with pytest.raises(dataclasses.FrozenInstanceError):
         del add.priority
+
+
+def test_a_test_can_patch_using(run_tasks):
+    with patch("demo.tasks.add.using") as using:
+        add.using(priority=1).enqueue(1)
+
+    using.assert_called_once_with(priority=1)
+    using.return_value.enqueue.assert_called_once_with(1)
+    assert add.using(priority=1).enqueue(1).status == "READY"
