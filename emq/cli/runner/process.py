@@ -14,6 +14,7 @@ from typing import Any, cast
 
 from ...app.lifespan import Lifespan
 from ...client import connect
+from ...connection import greenlets
 from ...connection.urls import parse_url
 from ...errors import EmqError
 from ...monitoring.metrics import Metric
@@ -35,7 +36,7 @@ from .config import LIFESPAN_TIMEOUT_S, Config, start_worker_logging
 from .group import Totals, WorkerGroup
 from .handler_checks import check_batch_flag
 from .liveness import serving_liveness
-from .loading import apply_workload, check_queues, load_handler, load_options
+from .loading import LoadError, apply_workload, check_queues, load_handler, load_options
 from .retirement import Retirement
 from .shutdown import Shutdown, exit_now, restore_default_signals
 from .watchdog import Watchdog
@@ -56,7 +57,7 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
         report: sends its keyword arguments to the supervisor, from any thread; see `emq.cli.runner.child`.
 
     Raises:
-        LoadError: the handler, a middleware or the lifespan cannot be imported.
+        LoadError: the handler, a middleware or the lifespan cannot be imported, or applies gevent's patch.
         EmqError: the server refused the connection, a port is in use, or the lifespan failed.
     """
     restore_default_signals()  # no job has been claimed yet, so a signal can safely kill the process
@@ -66,6 +67,7 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
     has_url_variable = bool(os.environ.get("REDIS_URL"))  # the application may set it later, from a file
     handler = load_handler(config.handler, has_middleware=bool(config.middleware))
     options = load_options(config, handler)
+    _require_real_threads()
     start_worker_logging(config.log_level, supervised=config.supervised)
     check_batch_flag(config, handler)
     config = apply_workload(config, Workload.of(handler), has_url_variable)
@@ -99,6 +101,15 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
         interruptions.recognizing(reruns_single_attempts=config.rerun_interrupted),
     ):
         return asyncio.run(main())
+
+
+def _require_real_threads() -> None:
+    """Raise ``LoadError`` if the lease thread cannot start. Every job longer than a lease would then run again."""
+    if greenlets.replaces_threads():
+        raise LoadError(
+            "a worker cannot renew its jobs' leases, because the application has applied gevent's monkey patch; "
+            "call patch_all() only in a module that the worker does not import, such as the web server's entry point"
+        )
 
 
 def _allow_files(queues: int, concurrency: int) -> None:
