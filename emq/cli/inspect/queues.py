@@ -18,7 +18,7 @@ from rich.console import Group
 from rich.live import Live
 from rich.table import Table
 
-from ...errors import ServerRefused
+from ...errors import EmqError, ServerRefused
 from ...monitoring.display import format_age, format_rate
 from ...monitoring.facts import Snapshot, take_snapshot
 from ...monitoring.findings import Kind
@@ -54,7 +54,11 @@ def queues(
     as_json: Json = False,
     seconds: Annotated[float, typer.Option(min=0.01, help="Time limit for scanning keys, in seconds.")] = 10,
     check: Annotated[
-        bool, typer.Option("--check", help="Exit with 1 if there is a problem, or a queue cannot be checked.")
+        bool,
+        typer.Option(
+            "--check",
+            help="Exit with 1 if there is a problem, a queue cannot be checked, or there is no queue.",
+        ),
     ] = False,
 ) -> None:
     """List the queues on a server or cluster, largest backlog first, and say what is wrong with them."""
@@ -82,10 +86,9 @@ def queues(
         rows.sort(key=lambda row: (-int(str(row.get("waiting", 0))), str(row["queue"])))
         status = await Status.read([*map(conn.queue, sorted({*snapshots, *watched}))], snapshots)
         if check and is_complete and not (names or watched):
-            echo(
-                f"emq: warning: {conn.address} has no queue and no worker, so nothing was checked. "
-                "Check that this is your application's server and database number",
-                err=True,
+            raise EmqError(
+                f"{conn.address} has no queue and no worker, so nothing was checked. "
+                "Check that this is your application's server and database number"
             )
         troubled = sorted(watched.intersection(problem.queue for problem in status.problems))
         return rows + [await count_jobs(name) for name in troubled], status

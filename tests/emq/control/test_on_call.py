@@ -226,8 +226,8 @@ async def test_check_exits_with_1_for_a_problem_but_not_for_a_notice(own_real_se
         ).stdout
 
     async with emq.connect(own_real_server.url) as conn:
-        await run("--check", code=0)
         await add_worker(conn.queue("unused"))
+        await run("--check", code=0)
         await fail(conn.queue("mail"), call("flaky"))
         assert "unused" not in await run("--check", code=0)
 
@@ -240,18 +240,18 @@ async def test_check_exits_with_1_for_a_problem_but_not_for_a_notice(own_real_se
         await run("--check", code=1)
 
 
-async def test_check_warns_if_it_finds_nothing_to_check(own_real_server):
-    async def warning(*flags):
-        result = await asyncio.to_thread(run_here, ("queues", "--url", url, *flags), "", 0)
-        return result.stderr.partition("warning:")[2]
+async def test_check_fails_if_it_finds_nothing_to_check(own_real_server):
+    async def stderr_of(*flags, code):
+        return (await asyncio.to_thread(run_here, ("queues", "--url", url, *flags), "", code)).stderr
 
     async with emq.connect(url := accounts.create(own_real_server, accounts.EMQ)) as conn:
-        assert conn.address in await warning("--check")
-        assert "@" not in await warning("--check", "--json") != ""
-        assert await warning() == ""
+        for flags in (["--check"], ["--check", "--json"]):
+            error = (await stderr_of(*flags, code=1)).splitlines()[-1]
+            assert error.startswith(f"emq: {conn.address} has no queue and no worker") and "@" not in error
+        assert "no queue" not in await stderr_of(code=0)
 
         await add_worker(conn.queue("unused"))
-        assert await warning("--check") == ""
+        assert "no queue" not in await stderr_of("--check", code=0)
 
 
 async def test_advice_reaches_the_same_server_without_showing_a_password(own_real_server):
