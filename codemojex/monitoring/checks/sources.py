@@ -30,6 +30,7 @@ T = TypeVar("T")
 Findings = Sequence[Finding]
 
 _PUBLIC_INTERVAL_S = 60.0
+_BACKUP_DISK_HUNG_AFTER_S = 300.0
 _QUEUE_FIX = (
     "start the queue server, or check its memory and REDIS_URL; guesses are saved and scored afterwards"
 )
@@ -105,6 +106,19 @@ async def _read_backups(target: Target) -> Findings:
     return [files.backup_finding(status, now)]
 
 
+def _backups() -> Source[Findings]:
+    """Warn if the folder hangs for long. The last good finding would otherwise stand while no backup is taken."""
+    source = _local(Needs.FILES, _read_backups, "backups")
+
+    def judge(target: Target, probe: Probe[Findings]) -> Findings:
+        if probe.is_running and time.monotonic() - probe.started_at >= _BACKUP_DISK_HUNG_AFTER_S:
+            fix = "check the disk or network mount that holds BACKUP_DIR"
+            return [EarlyWarning.of("backups", f"the folder cannot be read: {probe.error}", fix)]
+        return source.judge(target, probe)
+
+    return Source(source.needs, source.read, judge)
+
+
 def _judge_roles(target: Target, probe: Probe[Any]) -> Findings:
     target.roles = target.interpret(probe.result or ())
     return _judge_query(target, probe) if probe.error else [*map(role_finding, target.roles)]
@@ -158,7 +172,7 @@ def _judge_outcomes(_: Target, probe: Probe[Findings]) -> Findings:
 DISKS = _local(
     Needs.FILES, lambda target: asyncio.to_thread(files.disk_findings, target.settings), "disk", "backup disk"
 )
-BACKUPS = _local(Needs.FILES, _read_backups, "backups")
+BACKUPS = _backups()
 WRITES = Source(Needs.DATABASE, database.try_write, database.judge_write)
 COMMITS = Source(Needs.DATABASE, database.try_commit, database.judge_commit)
 INDEXES = _query(lambda tx, _: index_findings(tx))
