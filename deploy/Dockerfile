@@ -22,6 +22,8 @@ RUN apt-get update \
 COPY --from=build /opt /opt
 # This user must own any folder that is mounted here.
 RUN install -d -o 10001 -g 10001 -m 700 /data /backups
+# With this file, the bot refuses to create its database unless a volume holds it.
+RUN touch /etc/codemojex-image
 USER 10001:10001
 WORKDIR /data
 ENV PATH=/opt/bin:$PATH CODEMOJEX_HOME=/data OPS_LISTEN=0.0.0.0:9100 PYTHONUNBUFFERED=1

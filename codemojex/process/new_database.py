@@ -1,14 +1,17 @@
 """Refuse to create the default SQLite database if the settings suggest that the game is somewhere else.
 
 The comparison with the backups cannot catch these mistakes, because a wrong data folder hides the backups too.
+In the container image, it is also refused without a volume, because it would not outlive the container.
 """
 
 from __future__ import annotations
 
 import os
+import re
 import shlex
 from collections.abc import Iterator
 from difflib import get_close_matches
+from pathlib import Path
 
 from codemojex.config.settings import VARIABLE_NAMES, BadSettings, Settings
 from codemojex.config.sources import current_file, settings_file
@@ -16,6 +19,9 @@ from codemojex.store import revision
 from codemojex.store.urls import database_url
 
 _MIN_SIMILARITY = 0.85
+# The Dockerfiles create this file. Other containers, such as a developer's, may be kept like a machine.
+_IMAGE_MARKER = Path("/etc/codemojex-image")
+_MOUNT_TABLE = Path("/proc/self/mounts")
 
 
 def prepare_default_database(settings: Settings) -> None:
@@ -28,6 +34,12 @@ def prepare_default_database(settings: Settings) -> None:
         return
     if revision.is_missing(database_url(settings.store_url)):
         _refuse_misspelt_location(settings)
+        if _is_lost_with_container(settings.home):
+            raise BadSettings(
+                f"{settings.home} is not on a volume, so a database there would be deleted with this container. "
+                f"Mount a volume, as with `docker run -v codemojex:{settings.home}`, or set DATABASE_URL to a hosted "
+                f"database. For a trial whose data may be lost, use `docker run --rm -v {settings.home}`."
+            )
         if folder := settings.overlooked_home:
             raise BadSettings(
                 f"XDG_DATA_HOME selects {settings.home}, which has no database, but there is one in {folder}. To use "
@@ -35,6 +47,20 @@ def prepare_default_database(settings: Settings) -> None:
                 f"CODEMOJEX_HOME={shlex.quote(str(settings.home))}."
             )
     settings.make_home()
+
+
+def _is_lost_with_container(folder: Path) -> bool:
+    """Return whether this is the project's image, and no volume is mounted on the folder or above it."""
+    try:
+        _IMAGE_MARKER.stat()
+        lines = os.fsdecode(_MOUNT_TABLE.read_bytes()).splitlines()
+    except OSError:
+        return False
+    # `os.path.ismount` would miss a volume that is on the same disk as the container's own files.
+    points = {
+        re.sub(r"\\([0-7]{3})", lambda code: chr(int(code[1], 8)), line.split(" ")[1]) for line in lines
+    }
+    return not any(folder.resolve().is_relative_to(point) for point in points - {"/"})
 
 
 def _refuse_misspelt_location(settings: Settings) -> None:
