@@ -247,7 +247,8 @@ async def test_check_fails_if_it_finds_nothing_to_check(own_real_server):
     async with emq.connect(url := accounts.create(own_real_server, accounts.EMQ)) as conn:
         for flags in (["--check"], ["--check", "--json"]):
             error = (await stderr_of(*flags, code=1)).splitlines()[-1]
-            assert error.startswith(f"emq: {conn.address} has no queue and no worker") and "@" not in error
+            assert error.startswith(f"emq: {conn.address} has no queue and no worker")
+            assert "@" not in error
         assert "no queue" not in await stderr_of(code=0)
 
         await add_worker(conn.queue("unused"))
