@@ -21,6 +21,7 @@ from .handles import SyncTaskHandle, TaskHandle
 from .job import HeldJob
 from .options import TaskOptions
 from .prepared import PreparedCall
+from .producer import AppProducer
 from .sync_job import SyncJob
 
 if TYPE_CHECKING:
@@ -70,6 +71,7 @@ class AppSender(Generic[P, R]):
         queue, payload = task._queue_of(self._chosen_queue), with_trace(task._encode(args, kwargs))
         if self._lane_name:
             payload = with_name(payload, self._lane_name)
+        AppProducer.check_send(task.name)
         id, duplicate = queue._enqueue(send_one, payload, options, attempts=task.attempts)
         return SyncTaskHandle(queue, id, task, duplicate)
 

@@ -17,9 +17,11 @@ class AppProducer(Producer):
 
     Attributes:
         find_test_url: returns the test server's URL during tests, and otherwise ``None``. `emq.django` replaces it.
+        check_send: is given a task's name before a blocking send, and may raise. `emq.django` replaces it too.
     """
 
     find_test_url: ClassVar[Callable[[], str | None]] = lambda: None
+    check_send: ClassVar[Callable[[str], None]] = lambda _: None
 
     def line(self) -> LoopThread:
         """Return the background thread that is connected to the server in use."""

@@ -5,7 +5,9 @@ import sys
 from django.apps import AppConfig
 from django.db import connections
 
+from ..app.producer import AppProducer
 from ..support.signals import let_sigterm_kill
+from .commits import refuse_inside_atomic
 from .sqlite import default_to_immediate_transactions
 
 # Django imports the project's models before it loads a command, so the command itself would do this too late.
@@ -20,7 +22,8 @@ class EmqConfig(AppConfig):  # type: ignore[misc]
     label = "emq"
 
     def ready(self) -> None:
-        """Register the backends' system checks, isolate the project's tests, and prepare SQLite for a worker."""
+        """Register the system checks, isolate the project's tests, guard its transactions, and prepare SQLite."""
         from . import framework, isolation  # noqa: F401
 
+        AppProducer.check_send = refuse_inside_atomic
         default_to_immediate_transactions(connections.settings.values())

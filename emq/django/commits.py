@@ -11,7 +11,7 @@ import logging
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from django.db import connections, transaction
+from django.db import DEFAULT_DB_ALIAS, connections, transaction
 
 from ..queue.outgoing import Outgoing
 from ..queue.validation import encode_payload
@@ -59,6 +59,20 @@ def find_unsent(queue: str, job_id: str) -> UnsentTask | None:
             if isinstance(callback, _Callback) and callback.unsent.job[:2] == (queue, job_id):
                 return None if callback.unsent.is_sent else callback.unsent
     return None
+
+
+def refuse_inside_atomic(task: str) -> None:
+    """Raise if an `emq.App` is about to send a call inside an atomic block of the default database.
+
+    Such a call cannot wait for the commit, because an app's ``enqueue`` returns only when the server has the job.
+    The blocks that a ``TestCase`` opens do not count, but those inside them do, so that tests find the mistake.
+    Other databases do not count either, because their blocks may still be open during an ``on_commit`` callback.
+    """
+    if not all(block._from_testcase for block in connections[DEFAULT_DB_ALIAS].atomic_blocks):
+        raise transaction.TransactionManagementError(
+            f"{task} must not be enqueued inside an atomic block, because it could run before the commit or after "
+            f"a rollback; write transaction.on_commit({task}.prepare(...).enqueue)"
+        )
 
 
 def _will_commit(connection: Any) -> bool:

@@ -8,6 +8,7 @@ import redis
 from demo import tasks
 from demo.jobs import app, count_rows, double, engine, hand_over
 from django.contrib.contenttypes.models import ContentType
+from django.db import transaction
 from django.test import TestCase
 from django.test.utils import setup_test_environment, teardown_test_environment
 from django.utils import timezone
@@ -92,8 +93,8 @@ def test_run_tasks_leaves_the_jobs_of_another_app(run_tasks):
 
 
 def test_run_tasks_follows_chosen_queues_and_the_apps_outbox(run_tasks):
-    with engine.begin() as transaction:
-        handles = [double.using(queue="large").enqueue(1), double.using(transaction=transaction).enqueue(2)]
+    with engine.begin() as connection:
+        handles = [double.using(queue="large").enqueue(1), double.using(transaction=connection).enqueue(2)]
 
     run_tasks(app)
 
@@ -133,6 +134,43 @@ def test_skip_delays_has_one_clock_for_the_queues_of_both_kinds_of_task(run_task
     *started, not_started = [tasks.add.get_result(result.id).started_at for result in results]
     assert (started, not_started) == (sorted(started), None)
     assert (early.status(), late.status()) == ("completed", "scheduled")
+
+
+@pytest.mark.parametrize(
+    "in_test_case",
+    [
+        pytest.param(True, marks=pytest.mark.django_db),
+        pytest.param(False, marks=pytest.mark.django_db(transaction=True)),
+    ],
+)
+@pytest.mark.parametrize(
+    "enqueue",
+    [
+        lambda: double.enqueue(1),
+        lambda: double.using(delay=timedelta(seconds=5)).enqueue(1),
+        lambda: double.prepare(1).after(double.prepare(2)).enqueue(),
+        lambda: app.enqueue_many([double.prepare(1)]),
+    ],
+    ids=["call", "options", "flow", "batch"],
+)
+def test_an_apps_call_is_refused_inside_atomic(emq_worker, in_test_case, enqueue):
+    assert transaction.get_connection().in_atomic_block == in_test_case
+
+    with (
+        transaction.atomic(),
+        pytest.raises(transaction.TransactionManagementError, match=r"double.*on_commit"),
+    ):
+        enqueue()
+
+    assert emq_worker(app, skip_delays=True).completed == 0
+
+
+def test_an_apps_call_can_wait_for_the_commit_or_use_its_own_outbox(transactional_db, emq_worker):
+    with transaction.atomic(), engine.begin() as connection:
+        transaction.on_commit(double.prepare(1).enqueue)
+        double.using(transaction=connection).enqueue(2)
+
+    assert emq_worker(app).completed == 2
 
 
 class AppTests(RunTasksMixin, TestCase):
