@@ -45,7 +45,7 @@ async def test_troubleshooting_query_finds_a_private_chats_refused_taps(store):
 
 
 def test_troubleshooting_page_explains_every_outcome():
-    table = PAGE.partition("| Outcome | Reason |")[2].partition("\n\n")[0]
+    table = PAGE.partition("| Outcome | Meaning |")[2].partition("\n\n")[0]
 
     assert set(re.findall(r"^\| `(\w+)` \|", table, re.MULTILINE)) == set(UpdateOutcome)
 
