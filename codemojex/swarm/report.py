@@ -10,6 +10,8 @@ from codemojex.audit import AuditReport
 
 T = TypeVar("T")
 
+_REFUSAL_ADVICE = ". The bot may have refused them as too fast; start it with GUESSES_PER_SECOND=0"
+
 
 @dataclass(frozen=True, slots=True)
 class Latency:
@@ -269,7 +271,7 @@ class Report:
 
     @property
     def lost(self) -> int:
-        """The number of guesses that never got a result or a refusal."""
+        """The number of guesses that never got a result or a refusal. Only the database shows the refusals."""
         if self.database is None:
             return self.sent - self.answered
         return self.sent - self.database.told - self.database.refused
@@ -289,8 +291,9 @@ class Report:
                 problems.append(f"{self.database.admitted - self.database.told} results were not delivered")
         if self.answered + refused_count < self.sent:
             location = "in their chat" if self.miniapp is None else "on their stream"
+            advice = _REFUSAL_ADVICE if self.database is None else ""
             problems.append(
-                f"{self.sent - self.answered - refused_count} guesses were not answered {location}"
+                f"{self.sent - self.answered - refused_count} guesses were not answered {location}{advice}"
             )
         if self.miniapp is not None:
             problems += self.miniapp.broken
@@ -316,9 +319,10 @@ class Report:
     def text(self) -> str:
         """Return the report as text."""
         load = f"{self.taps:,} taps" if self.taps else f"target {self.rate:,.0f}/s"
+        fate = "refused or lost" if self.database is None and self.lost else "lost"
         lines = [
             f"{self.players} players sent {self.sent:,} guesses in {self.seconds:.1f} s "
-            f"({self.sent / self.seconds:,.0f}/s, {load}); {self.answered:,} were answered, {self.lost:,} lost.",
+            f"({self.sent / self.seconds:,.0f}/s, {load}); {self.answered:,} were answered, {self.lost:,} {fate}.",
             f"{self.rate_in_window:,.1f}/s were answered within that time.",
         ]
         if self.held_back:

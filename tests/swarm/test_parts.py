@@ -256,6 +256,15 @@ def test_report_passes_when_each_guess_is_answered_or_refused_and_the_audit_is_c
     assert dataclasses.replace(GOOD, database=DatabaseCounts(17, 1, 17, 17)).lost == 2
 
 
+def test_report_calls_no_guess_lost_if_it_cannot_see_the_refusals():
+    text = dataclasses.replace(GOOD, database=None).text()
+
+    assert "19 were answered, 1 refused or lost." in text
+    assert "GUESSES_PER_SECOND=0" in text
+    assert "19 were answered, 0 lost." in GOOD.text()
+    assert "GUESSES_PER_SECOND" not in dataclasses.replace(GOOD, answered=18).text()
+
+
 @pytest.mark.parametrize(
     ("change", "expected"),
     [
