@@ -74,6 +74,7 @@ def main() -> None:
         say(f'Put the command first on your PATH: export PATH="{command.parent}:$PATH"')
     if previous is None:
         say("Next, run this in the folder that will hold the bot's settings: codemojex init")
+        say("To move an existing bot to this machine, follow docs/operating/backup.md instead.")
     else:
         say(f"The previous build is kept in {previous}.")
         say("A running bot keeps its build. To upgrade its service, run this in its folder: codemojex deploy")
