@@ -77,8 +77,10 @@ class Scenario:
                 alerts = await container.start("alerts")
                 await asyncio.wait_for(alerts.stdout.readuntil(b"?start="), 60)
                 await self._operator.start((await alerts.stdout.readline()).decode().strip())
-                assert await asyncio.wait_for(alerts.wait(), 60) == 0
-        with self._container(DAILY_TZ="Europe/Berlinn") as container:
+                output = (await asyncio.wait_for(alerts.stdout.read(), 60)).decode()
+                assert await alerts.wait() == 0
+        chat_id = re.search(r"Add this line to the bot's settings: OPERATOR_CHAT_ID=(\d+)", output)[1]
+        with self._container(OPERATOR_CHAT_ID=chat_id, DAILY_TZ="Europe/Berlinn") as container:
             await container.run(status=1)
         await self._operator.wait_for("DAILY_TZ")
 
