@@ -18,6 +18,7 @@ from django.utils.functional import empty
 from psycopg.conninfo import conninfo_to_dict
 
 from codemojex.testing.servers import conninfo
+from emq.app.producer import AppProducer
 
 DATABASE = "shop"
 """The alias of the outbox's database. The default database is left empty, so that any use of it raises."""
@@ -40,6 +41,7 @@ def django_project(queue_url: str, queues: list[str], outbox_url: sa.URL | None)
     from emq.django.backend import _producer, _queue
     from emq.django.framework import task_backends
 
+    check_send = AppProducer.check_send
     try:
         django.setup()
         apps.get_app_config("emq").ready()  # Django calls it only once in a process
@@ -56,6 +58,7 @@ def django_project(queue_url: str, queues: list[str], outbox_url: sa.URL | None)
         for registry in (connections, task_backends):
             vars(registry).clear()
             registry.__init__()
+        AppProducer.check_send = check_send
         settings._wrapped = empty
 
 
