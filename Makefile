@@ -101,10 +101,11 @@ PYTHON_FOR_python := $(lastword $(SUPPORTED_PYTHONS))
 PYTHON_FOR_django := $(or $(firstword $(wildcard $(HOME)/.pyenv/versions/3.1[2-9]*/bin/python)),">=3.12")
 PYTHON_FOR_applications := $(PYTHON_FOR_django)
 
-test-env: $(VENV)/tests $(if $(filter lowest python coverage,$(KIND)),previous-release) ## Test in another environment: KIND=lowest, lowest-emq, python, django, applications or coverage. WITH=VERSION or a path chooses its Python.
-	@$(UV) venv --clear --python $(or $(WITH),$(PYTHON_FOR_$(KIND)),$(BIN)/python) $(ENV_DIR)
+test-env: $(VENV)/tests $(if $(filter python coverage,$(KIND)),previous-release) ## Test in another environment: KIND=lowest, lowest-emq, python, django, applications or coverage. WITH=VERSION or a path chooses its Python.
+	@$(UV) venv --clear --seed --python $(or $(WITH),$(PYTHON_FOR_$(KIND)),$(BIN)/python) $(ENV_DIR)
 ifeq ($(KIND),lowest) # The lowest dependency versions that pyproject.toml allows.
 	@$(ENV_INSTALL) --resolution lowest-direct -r pyproject.toml --all-extras -e .
+	@$(ENV_DIR)/bin/python -m tests.support.releases # this environment lacks some of the previous release's pins
 	@$(ENV_DIR)/bin/python $(QUICK_TESTS_AND_FLOWS) --deselect $(PINS_TEST) $(ARGS)
 else ifeq ($(KIND),lowest-emq)
 # emq allows older versions than the game does, so they override the pins. The tests also need the SDK that
