@@ -18,7 +18,7 @@ def use(handle: emq.SyncTaskHandle, operation: str) -> None:
         handle.result(timeout=0.001) if operation == "result" else getattr(handle, operation)()
 
 
-@pytest.mark.parametrize("pool", [sa.SingletonThreadPool, sa.StaticPool])
+@pytest.mark.parametrize("pool", [sa.pool.SingletonThreadPool, sa.StaticPool])
 @pytest.mark.parametrize("operation", ["status", "result", "cancel"])
 @pytest.mark.parametrize("commits", [True, False])
 def test_handle_neither_commits_nor_rolls_back(shop, pool, operation, commits):
@@ -36,7 +36,7 @@ def test_handle_neither_commits_nor_rolls_back(shop, pool, operation, commits):
     assert counts == [commits, commits and operation != "cancel"]
 
 
-@pytest.mark.parametrize("pool", [sa.SingletonThreadPool, sa.StaticPool])
+@pytest.mark.parametrize("pool", [sa.pool.SingletonThreadPool, sa.StaticPool])
 def test_cancel_outside_a_transaction_is_committed(shop, pool):
     engine = shop.use_engine(sa.make_url("sqlite://"), poolclass=pool)
     shop.metadata.create_all(engine)
