@@ -24,7 +24,12 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 
 def pytest_runtest_logfinish() -> None:
-    """Close the spare event loop that pytest-asyncio leaves open before 1.4. A later test would report its sockets."""
+    """Close the spare event loop that pytest-asyncio leaves open before 1.4. A later test would report its sockets.
+
+    A loop with tasks is not that one. It is the session's, on which the browser's driver runs.
+    """
     with contextlib.suppress(RuntimeError), warnings.catch_warnings(action="ignore"):
-        asyncio.get_event_loop().close()
+        loop = asyncio.get_event_loop()
+        if not asyncio.all_tasks(loop):
+            loop.close()
     asyncio.set_event_loop(None)
