@@ -30,10 +30,10 @@ CLAIMS = [
 # Each loss has its words on emq's page, and its row among the reasons on the benchmarks' page.
 LOSSES = [
     ("not in `def` tasks", "tasks on loopback | mayu |", "everyday", "drain", ["mayu"], [APP]),
+    ("or blocking enqueues", "enqueues on loopback | mayu |", "everyday", "enqueue", ["mayu"], [APP]),
     ("huey start a job sooner", "pickup | mayu, huey |", "everyday", "pickup_ms", [APP], ["mayu", "huey"]),
     ("huey start a job sooner", "Idle pickup | mayu, huey |", "distant", "pickup_ms", [APP], ["huey"]),
     ("and use less memory", "memory | mayu, huey |", "everyday", "mib", [APP], ["mayu", "huey"]),
-    ("PgQueuer drains faster", "committed jobs | PgQueuer |", "transactions", "drain", ["PgQueuer"], [OUTBOX]),
     ("Oban and procrastinate", "PgQueuer, procrastinate, Oban", "transactions", "pickup_ms", [OUTBOX], POSTGRES_PEERS),
     ("more memory", "memory | django-tasks-db, django-tasks-rq |", "everyday", "mib", [DJANGO], DJANGO_PEERS),
     ("dramatiq runs more tasks", "hosted server | dramatiq", "distant", "drain busy", ["dramatiq"], [DJANGO]),
@@ -102,6 +102,15 @@ def test_a_loss_is_named_on_the_front_page_and_explained_in_the_benchmarks(loss)
     assert words in EMQ_PAGE
     assert row in BENCH_PAGE
     assert_every_round_agrees(*comparison)
+
+
+def test_a_loss_in_most_rounds_is_named_as_such():
+    runs = RESULTS["transactions"].data["runs"]
+    ratio = Ratio.of("drain", runs["PgQueuer"], runs[OUTBOX])
+
+    assert "PgQueuer drains faster in most rounds" in EMQ_PAGE
+    assert "committed jobs | PgQueuer, in most rounds |" in BENCH_PAGE
+    assert ratio.median > 1
 
 
 def assert_every_round_agrees(section, measures, higher, lower):
