@@ -33,10 +33,11 @@ pytest_plugins = [
 ]
 
 # By default, Hypothesis fails an example that takes 200 ms, as any can on a busy machine.
+# It also draws new examples in every run, so a test could fail for a reason unrelated to the change.
 hypothesis.settings.register_profile(
-    "untimed", deadline=None, suppress_health_check=[hypothesis.HealthCheck.too_slow]
+    "seeded", derandomize=True, deadline=None, suppress_health_check=[hypothesis.HealthCheck.too_slow]
 )
-hypothesis.settings.load_profile("untimed")
+hypothesis.settings.load_profile("seeded")
 
 _RAM_DISK = Path("/dev/shm")
 

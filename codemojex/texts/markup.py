@@ -39,7 +39,7 @@ _LINK_CHARACTERS = frozenset("/@#$.:+")
 _LINK_TRIGGER_PATTERN = regex.compile(r"(?:(?<!<)/|[@#$.:+])(?=\S)")
 _WORD_JOINER = "\u2060"
 # Matches tags, and text that Telegram may turn into an entity.
-_ENTITY_PATTERN = regex.compile(r"<[a-z]|[/@#$]\w|(?<=\w)\.\w\w|://")
+_ENTITY_PATTERN = regex.compile(r"<[a-z]|(?<!&lt;)/\w|[@#$]\w|(?<=\w)\.\w\w|://")
 
 
 class Html(str):
@@ -83,7 +83,7 @@ def short_name(name: str, max_length: int = _MAX_SHORT_NAME_CLUSTERS) -> Html:
     clean_name = "".join(c for c in line if unicodedata.bidirectional(c) not in _BIDI_CONTROLS)
     clusters = _truncate_first_cluster(_split_graphemes(clean_name), _MAX_SHORT_NAME_CLUSTERS)
     for cluster in clusters[:max_length]:
-        length += len(as_html(cluster)) + (cluster in _LINK_CHARACTERS)
+        length += len(as_html(cluster)) + sum(c in _LINK_CHARACTERS for c in cluster)
         if length > _MAX_SHORT_NAME_MARKUP_LENGTH:
             break
         kept_clusters.append(cluster)

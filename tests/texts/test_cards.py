@@ -7,7 +7,7 @@ from datetime import timedelta
 from typing import Any
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from codemojex.game.keyboards import Level
@@ -198,7 +198,9 @@ def test_fifty_guesses_fit_on_a_card_with_any_player_names(name: str, code: str,
 
 
 @pytest.mark.slow
-@given(st.text(max_size=200))
+@given(st.text(max_size=200) | st.text("<>&/@#$.:+a0 \u202e\u0301", max_size=16))
+@example("</0")
+@example("\u05d0&&&&" + "@\u0301" * 7)
 def test_a_short_name_has_no_entities_and_no_unbalanced_bidi_controls(name: str) -> None:
     text, found = parse_html(short_name(name), lambda _: None)
 
