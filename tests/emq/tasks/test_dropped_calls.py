@@ -115,5 +115,5 @@ def test_outside_a_task_the_methods_are_ordinary_async_methods(send):
     for owner in (send, type(send.using()), type(send.prepare())):
         with patch.object(owner, "aenqueue") as mock:
             assert isinstance(mock, AsyncMock)
-        with patch.object(owner, "aenqueue", autospec=True):
-            assert asyncio.iscoroutinefunction(owner.aenqueue)
+        with patch.object(owner, "aenqueue", autospec=True) as mock:
+            assert mock.await_count == 0  # only the mock of an async function counts awaits
