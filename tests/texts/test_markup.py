@@ -117,3 +117,11 @@ def test_split_messages_respects_the_entity_limit() -> None:
 def test_a_message_may_be_exactly_as_long_as_the_limit() -> None:
     assert fits_in_message("x" * MAX_CODE_POINTS)
     assert not fits_in_message("x" * (MAX_CODE_POINTS + 1))
+
+
+@pytest.mark.parametrize(
+    ("markup", "expected"),
+    [("Send /help", 1), ("@ada", 1), ("#fruit", 1), ("$USD", 1), ("&lt;/help", 0), ("&lt; /help", 1)],
+)
+def test_commands_mentions_and_tags_count_as_entities(markup: str, expected: int) -> None:
+    assert count_entities(markup) == expected
