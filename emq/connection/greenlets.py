@@ -28,11 +28,6 @@ def is_patched() -> bool:
     return monkey is not None and bool(monkey.is_anything_patched())
 
 
-def replaces_threads() -> bool:
-    """Return whether gevent has made `threading.Thread` start a greenlet."""
-    return is_patched() and bool(sys.modules["gevent.monkey"].is_module_patched("threading"))
-
-
 def get_original(module: str, name: str) -> Any:
     """Return an attribute of a standard library module as it was before any monkey-patching."""
     if is_patched():

@@ -34,6 +34,7 @@ from .integrations.database_pools import adapt_sqlalchemy_pools
 from .leasing.lease_gate import LeaseGate
 from .leasing.lease_keeper import LeaseKeeper
 from .leasing.lease_thread import shared_thread
+from .leasing.monkey_patches import require_unpatched
 from .leasing.records import ServerRecords
 from .options import CONCURRENCY, WorkerOptions
 from .policy import Policies
@@ -78,8 +79,7 @@ class Worker:
     which runs at most once. When a lease is lost, ``job.lease.held`` becomes false and the worker records no outcome
     for that job. A handler call is cancelled once the leases of all its jobs are lost.
 
-    Use a worker only from its own event loop. Only :attr:`stuck` may be read from another thread. Do not run a worker
-    in a process that gevent has patched, because the thread that extends its leases cannot start there.
+    Use a worker only from its own event loop. Only :attr:`stuck` may be read from another thread.
 
     Args:
         queue: the queue to process, from ``conn.queue``. The worker opens one more connection to extend leases,
@@ -245,7 +245,8 @@ class Worker:
         Raises:
             Closed: the connector was closed.
             ServerRefused: the server account lacks a permission that a worker needs. The message names it.
-            EmqError: the worker has already run, or with ``until_empty``, the app's outbox cannot be read.
+            EmqError: the worker has already run, gevent or eventlet has monkey-patched the process, or with
+                ``until_empty``, the app's outbox cannot be read.
         """
         if self._has_started:
             raise EmqError("a worker can run only once: create a new one")
@@ -254,6 +255,7 @@ class Worker:
             read_all()
             lifespan = self._options.lifespan or self._workload.lifespan or contextlib.nullcontext
             async with lifespan() as self._records.state:
+                require_unpatched()  # only now, because the lifespan may import a module that applies a patch
                 flask_contexts.note_inherited()
                 self._outbox_relay = relay = self._workload.relay(self._conn)
                 if relay:

@@ -14,7 +14,6 @@ from typing import Any, cast
 
 from ...app.lifespan import Lifespan
 from ...client import connect
-from ...connection import greenlets
 from ...connection.urls import parse_url
 from ...errors import EmqError
 from ...monitoring.metrics import Metric
@@ -26,6 +25,7 @@ from ...support.output import escape_unencodable, outlive_terminal, print_prompt
 from ...sync.direct import one_line_per_producer
 from ...worker import interruptions
 from ...worker.integrations.django_caches import refuse_shared_cache
+from ...worker.leasing.monkey_patches import require_unpatched
 from ...worker.options import CONCURRENCY, WorkerOptions
 from ...worker.running.finishing import Finishing
 from ...worker.slots import has_busy_threads
@@ -57,7 +57,7 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
         report: sends its keyword arguments to the supervisor, from any thread; see `emq.cli.runner.child`.
 
     Raises:
-        LoadError: the handler, a middleware or the lifespan cannot be imported, or applies gevent's patch.
+        LoadError: the handler, a middleware or the lifespan cannot be imported, or applies a monkey patch.
         EmqError: the server refused the connection, a port is in use, or the lifespan failed.
     """
     restore_default_signals()  # no job has been claimed yet, so a signal can safely kill the process
@@ -67,7 +67,7 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
     has_url_variable = bool(os.environ.get("REDIS_URL"))  # the application may set it later, from a file
     handler = load_handler(config.handler, has_middleware=bool(config.middleware))
     options = load_options(config, handler)
-    _require_real_threads()
+    require_unpatched(LoadError)
     start_worker_logging(config.log_level, supervised=config.supervised)
     check_batch_flag(config, handler)
     config = apply_workload(config, Workload.of(handler), has_url_variable)
@@ -101,15 +101,6 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
         interruptions.recognizing(reruns_single_attempts=config.rerun_interrupted),
     ):
         return asyncio.run(main())
-
-
-def _require_real_threads() -> None:
-    """Raise ``LoadError`` if the lease thread cannot start. Every job longer than a lease would then run again."""
-    if greenlets.replaces_threads():
-        raise LoadError(
-            "a worker cannot renew its jobs' leases, because the application has applied gevent's monkey patch; "
-            "call patch_all() only in a module that the worker does not import, such as the web server's entry point"
-        )
 
 
 def _allow_files(queues: int, concurrency: int) -> None:

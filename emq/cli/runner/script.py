@@ -13,8 +13,8 @@ import signal
 import sys
 from collections.abc import Callable
 
-from ...connection.greenlets import is_patched
 from ...results import described
+from ...worker.leasing.monkey_patches import patching_library
 from .shutdown import exit_now
 
 SCRIPT_VARIABLE = "_EMQ_SCRIPT"
@@ -65,9 +65,8 @@ def resume() -> bool:
         return SCRIPT_VARIABLE in os.environ
     os.environ.pop(SCRIPT_VARIABLE, None)
     serve, report = _pending.pop()
-    eventlet = sys.modules.get("eventlet.patcher")
-    if is_patched() or (eventlet and any(map(eventlet.is_monkey_patched, ("thread", "socket", "select")))):
-        report(script_error="it applies the patch of gevent or eventlet, under which a worker cannot run")
+    if library := patching_library():
+        report(script_error=f"it applies the patch of {library}, under which a worker cannot run")
         exit_now(1)
     signal.alarm(0)
     report(script_error=None)

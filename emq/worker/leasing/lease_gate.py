@@ -12,7 +12,6 @@ import asyncio
 import logging
 from collections.abc import Awaitable, Callable
 
-from ...connection import greenlets
 from ...errors import Closed, reason_of
 from ...keys import Keyspace
 from ...queue.jobs import Queue
@@ -48,10 +47,7 @@ class LeaseGate:
         self._changed = changed
         self._loop = asyncio.get_running_loop()
         self._failures = 0
-        # Under gevent, the keeper's thread fails to start and prints a traceback, so it would never open the gate. The
-        # gate starts open in that case, because a job that finishes within one lease needs no extension, and can run
-        # without the keeper.
-        self.is_open: bool = greenlets.is_patched()
+        self.is_open: bool = False
 
     async def watch(self, connect: Callable[[], Awaitable[Queue]]) -> None:
         """Check the keeper's connection at intervals, and open or close the gate accordingly.

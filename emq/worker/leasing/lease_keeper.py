@@ -26,6 +26,7 @@ from ...support.clock import now
 from ..failing_steps import FailingSteps
 from ..options import LEASE_MS
 from .lease_thread import LeaseThread
+from .monkey_patches import require_unpatched
 from .records import mark_cancelled
 
 log: logging.Logger = logging.getLogger("emq.leases")
@@ -204,7 +205,11 @@ class LeaseKeeper:
             guard: called before each extension, and returns the leases to stop extending. If it is omitted, every
                 tracked lease is extended.
             watch: a coroutine function that runs on the keeper's thread until the keeper stops.
+
+        Raises:
+            EmqError: gevent or eventlet has monkey-patched the process.
         """
+        require_unpatched()
         self._start_on(LeaseThread(), guard, watch)
 
     def _start_on(self, thread: LeaseThread, guard: Guard | None, watch: Watch | None) -> None:

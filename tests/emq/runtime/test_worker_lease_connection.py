@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import subprocess
-import sys
 
 import pytest
 import redis
@@ -107,48 +105,3 @@ async def test_the_gate_wakes_the_worker_once_and_warns_once_after_five_failures
     assert woke == (0, 0, 0, 0, 0, 0, 1, 0) * 2
     assert in_outage == (1, 1, 1, 1, 1, 1, 0, 0) * 2
     assert warnings == (0, 0, 0, 0, 1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2)
-
-
-GEVENT_PROGRAM = """
-import gevent.monkey
-gevent.monkey.patch_all({options})
-import asyncio, sys, emq
-
-async def handle(job): ...
-
-async def main(url, queue):
-    async with emq.connect(url) as conn:
-        await emq.Worker(conn.queue(queue), handle).run(until_empty=True)
-
-if __name__ == "__main__":
-    asyncio.run(main(*sys.argv[1:]))
-"""
-
-
-@pytest.mark.thorough
-async def test_a_short_job_runs_in_a_program_that_gevent_has_patched(valkey_url, jobs):
-    pytest.importorskip("gevent")
-    await jobs.enqueue(emq.mint("JOB"), "")
-
-    command = [sys.executable, "-c", GEVENT_PROGRAM.format(options=""), valkey_url, jobs.name]
-    subprocess.run(command, check=True, timeout=120)
-
-    assert (await jobs.counts()).completed == 1
-
-
-@pytest.mark.parametrize(
-    ("options", "flags", "code"),
-    [("", ["--until-empty"], 2), ("", ["--processes", "1"], 2), ("thread=False", ["--until-empty"], 0)],
-)
-async def test_emq_work_refuses_to_start_if_gevent_has_replaced_threads(
-    valkey_url, jobs, tmp_path, options, flags, code
-):
-    pytest.importorskip("gevent")
-    (tmp_path / "shop.py").write_text(GEVENT_PROGRAM.format(options=options))
-    await jobs.enqueue(emq.mint("JOB"), "")
-
-    command = [sys.executable, "-m", "emq", "work", "shop:handle", jobs.name, "--url", valkey_url, *flags]
-    run = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False, timeout=60)
-
-    assert (run.returncode, "patch_all()" in run.stderr) == (code, bool(code))
-    assert (await jobs.counts()).completed == (not code)
