@@ -27,7 +27,7 @@ def require_unpatched(error: type[EmqError] = EmqError) -> None:
     """Raise ``error`` if this process is monkey-patched."""
     if library := patching_library():
         raise error(
-            f"a worker cannot run in a process that {library} has monkey-patched, because it needs ordinary threads; "
+            f"a worker cannot run in a process that {library} has monkey-patched, even with thread=False; "
             "apply the patch only in a module that the worker does not import, such as the web server's entry point. "
             "Some libraries, such as grequests, apply a patch when they are imported"
         )
