@@ -31,22 +31,6 @@ _IMMUTABLE_HEADERS = {
     "Vary": "Accept-Encoding",
     "X-Content-Type-Options": "nosniff",
 }
-# A comment that starts a line. Comments make up over a quarter of the compressed scripts and style sheets.
-_COMMENT = re.compile(rb"^ *(/\*.*?\*/|//[^\n]*)", re.MULTILINE | re.DOTALL)
-# Inside a string, the rest of the line would hold a closing quote.
-_TRAILING_COMMENT = re.compile(rb"(?<=[;,]) // [^\n\"'`]*$", re.MULTILINE)
-_TYPE_CAST = re.compile(rb"/\*\* @type \{[^\n]*?\} \*/ ?")
-_INDENTATION = re.compile(rb"^ +", re.MULTILINE)
-# The first group is text whose spaces may matter: a string, or the rest of a line after the start of a template or
-# of what may be a regular expression.
-_LITERAL = rb"""("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|[`/].*)"""
-# Spaces beside punctuation, and the separator before a closing bracket.
-_PADDING_BY_SUFFIX = {
-    ".css": re.compile(_LITERAL + rb"|(?<=[,:]) | (?=\{)|(?<=[,;{}])\n+|;(?=\n+\})"),
-    ".js": re.compile(
-        _LITERAL + rb"""|(?<=[(){}\[\],;:=?&|<>]) | (?=[(){}\[\]:=?&|<>"])|[,;](?=\n+[)}\]])"""
-    ),
-}
 _ACCEPTS_GZIP = re.compile(r"\bgzip\b(?!\s*;\s*q=0(?![.0]*[1-9]))", re.IGNORECASE)
 
 
@@ -101,7 +85,7 @@ def load_assets(folder: Path) -> Assets:
     """Read and compress the files in ``folder``, and export the texts. This happens once per process."""
     strings = {code: export_strings(code) for code in LANGUAGES}
     contents = {
-        f"static/{file.relative_to(folder).as_posix()}": _shrink(file.read_bytes(), file.suffix)
+        f"static/{file.relative_to(folder).as_posix()}": file.read_bytes()
         for file in sorted(folder.rglob("*"))
         if file.suffix in (".css", ".js")
     } | {f"texts/{code}.json": dumps(each) for code, each in strings.items()}
@@ -109,10 +93,3 @@ def load_assets(folder: Path) -> Assets:
     version = hashlib.sha256(dumps(digests)).hexdigest()[:12]
     files = {path: File(content, _CONTENT_TYPES[Path(path).suffix]) for path, content in contents.items()}
     return Assets(f"assets/{version}/", files, strings)
-
-
-def _shrink(code: bytes, suffix: str) -> bytes:
-    """Remove comments and padding. A script keeps its lines, so that line numbers in errors match the source."""
-    uncommented_code = _COMMENT.sub(lambda comment: b"\n" * comment[0].count(b"\n"), code)
-    bare_code = _INDENTATION.sub(b"", _TYPE_CAST.sub(b"", _TRAILING_COMMENT.sub(b"", uncommented_code)))
-    return _PADDING_BY_SUFFIX[suffix].sub(rb"\1", bare_code)

@@ -54,9 +54,8 @@ def downloaded_files(assets: Assets) -> list[str]:
 
 
 def _build_page(assets: Assets, base: str, host: str | None, chat_link: str) -> File:
-    inlined = {
-        name: _compact(assets.files[f"static/{path}"].content.decode()) for name, path in _INLINED.items()
-    }
+    # Reading a file as text makes its line ends LF, as a browser does before it checks a CSP hash.
+    inlined = {name: (STATIC_DIR / path).read_text("utf-8") for name, path in _INLINED.items()}
     values = {
         # Relative URLs must also resolve when the page is opened without its trailing slash. A redirect cannot do that:
         # behind a proxy that strips the path, the server does not see whether the slash was there.
@@ -65,7 +64,7 @@ def _build_page(assets: Assets, base: str, host: str | None, chat_link: str) -> 
         "boot_data": _boot_data(assets, inlined["boot_script"]),
         **inlined,
     }
-    template = _compact(re.sub("<!--.*?-->", "", (STATIC_DIR / "index.html").read_text("utf-8")))
+    template = (STATIC_DIR / "index.html").read_text("utf-8")
     page = re.sub(r"\{\{(\w+)\}\}", lambda placeholder: values[placeholder[1]], template)
     policy = {
         "default-src": "'none'",
@@ -92,11 +91,6 @@ def _boot_data(assets: Assets, boot_script: str) -> str:
         },
     }
     return dumps(data).decode().replace("<", r"\u003c")  # a message must not close the script element
-
-
-def _compact(text: str) -> str:
-    """Remove indentation and blank lines. Line ends become LF, as they do before a browser checks a CSP hash."""
-    return "\n".join(filter(None, map(str.strip, text.splitlines())))
 
 
 def csp_hash(source: str) -> str:

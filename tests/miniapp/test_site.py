@@ -45,28 +45,22 @@ def test_every_asset_of_the_page_has_a_known_type():
     assert assets - source_only <= Site("https://game.example").files.keys()
 
 
-def test_scripts_are_served_without_comments_and_keep_their_line_numbers(tmp_path):
-    (tmp_path / "app.js").write_text(
-        '/**\n */\n// First.\nrun("/** text */");\n  /** Second. */ stop(/** @type {A} */ (a));\n'
-    )
-    assert load_assets(tmp_path).files["static/app.js"].content == b'\n\n\nrun("/** text */");\nstop((a));\n'
+def test_scripts_and_style_sheets_are_served_as_they_are_written():
+    files = load_assets(STATIC_DIR).files
+    for path in ("main.js", "styles/base.css"):
+        assert files[f"static/{path}"].content == (STATIC_DIR / path).read_bytes()
 
 
-@pytest.mark.parametrize(
-    ("name", "source", "served"),
-    [
-        ("a.js", "const a = b ? [c, d] : e - -f;", "const a=b?[c,d]:e - -f;"),
-        ("a.js", r"""f("a, \" = b", 'c: "d', e);""", r"""f("a, \" = b",'c: "d',e);"""),
-        ("a.js", "f(a, `b, ${g(`c: d`)} = e`, h);", "f(a,`b, ${g(`c: d`)} = e`, h);"),
-        ("a.js", 'f(a, /[", ] ?/, "b, c");', 'f(a,/[", ] ?/, "b, c");'),
-        ("a.js", "f(() => {\n  g(\n    a,\n  );\n  b;\n});", "f(()=>{\ng(\na\n);\nb\n});"),
-        ("a.css", "a\n  b {\n  margin: 0\n    1px;\n  top: 0;\n}\n", "a\nb{margin:0\n1px;top:0}"),
-        ("a.css", 'a :not(b) [c], d { content: ", "; }', 'a :not(b) [c],d{ content:", "; }'),
-    ],
-)
-def test_only_padding_without_meaning_is_removed(tmp_path, name, source, served):
-    (tmp_path / name).write_text(source)
-    assert load_assets(tmp_path).files[f"static/{name}"].content.decode() == served
+@pytest.mark.slow
+def test_the_csp_allows_the_inline_code_of_a_checkout_with_crlf_line_ends(tmp_path, monkeypatch):
+    monkeypatch.setattr(site, "STATIC_DIR", upgraded_page(tmp_path))
+    for file in site.STATIC_DIR.glob("boot.*"):
+        file.write_bytes(file.read_bytes().replace(b"\n", b"\r\n"))
+
+    text, policy = page()
+
+    inlined = re.findall(r"<(script|style)>(.*?)</\1>", text.replace("\r\n", "\n"), re.DOTALL)
+    assert [site.csp_hash(code) in policy[f"{tag}-src"] for tag, code in inlined] == [True] * 3
 
 
 def test_the_page_downloads_every_module_and_style_sheet_that_it_does_not_contain():

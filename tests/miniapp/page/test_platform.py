@@ -156,9 +156,9 @@ async def test_animations_are_off_when_the_player_prefers_reduced_motion(phones)
     assert await app.frame.evaluate("motions") == 0
 
 
-async def test_the_first_load_takes_less_than_100_kb_on_the_wire(game, phones, network):
+async def test_the_first_load_takes_less_than_150_kb_on_the_wire(game, phones, network):
     await game.person("Ира", language="ru")  # the larger catalog
     await (await phones.of("Ира")).launches()
 
     print(f"The first load took {network.counts.reply_bytes:,} bytes, including headers and API responses.")
-    assert 10_000 < network.counts.reply_bytes < 100_000
+    assert 10_000 < network.counts.reply_bytes < 150_000
