@@ -95,6 +95,7 @@ if TYPE_CHECKING:
     from . import sqlalchemy as sqlalchemy  # not in __all__, because it needs an extra
     from .app.app_task import AppTask
     from .app.application import App
+    from .app.batch_task import BatchTask
     from .app.handles import SyncTaskHandle, TaskHandle
     from .app.job import HeldJob
     from .app.lease import Lease
@@ -142,6 +143,7 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "Admission",
     "Ages",
     "AppTask",
+    "BatchTask",
     "Backoff",
     "BrandedId",
     "Child",
@@ -223,6 +225,7 @@ _LAZY_IMPORTS = {
     "Ages": "queue.views",
     "App": "app.application",
     "AppTask": "app.app_task",
+    "BatchTask": "app.batch_task",
     "Child": "queue.flows",
     "DeadLetter": "queue.views",
     "DeadLetters": "queue.dead_letters",

@@ -9,6 +9,8 @@ With `ranks`, priority lanes are served before or after all others, without that
 
 Each source stops before the job whose payload would take it over `bytes`, but always supplies its first job.
 
+With `fill`, nothing is served until `batch` jobs are waiting, or some have waited that long; see shared/filling.lua.
+
 A job's terms are its attempts, group, uncounted claims, strikes, excused expiries, and 1 if it may have run under an
 expired lease, joined by spaces. Only the first one or three are sent if the rest are empty.
 
@@ -25,8 +27,11 @@ ARGV   1 lease      int     ms from now
        7 marks      int     1 if the caller also marks single attempts before it starts them (see start.lua); else 0
        8 ranks      string  the namespace of the groups that stand for priorities, or ''
        9 generation string  the value of that field of `meta` when the caller declared its limits, or ''
+       10 fill      int     optional: the most ms that jobs wait for their batch to fill
+       11 batch     int     with `fill`: the number of jobs in a full batch
 BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit permits; the review's fields; holder
-       meta         hash    `paused` stops claims; `rate`; `lane_rates` if any lane has a rate limit; `generation`
+       meta         hash    `paused` stops claims; `rate`; `lane_rates` if any lane has a rate limit; `generation`;
+                            `filling`
        g:<group>:pending zset waiting jobs of a lane
        paused       set     paused groups
        groups       set     groups whose lane has jobs
@@ -46,14 +51,15 @@ BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit 
        gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  {id, payload, terms ...}  the jobs served, lanes first
        {}                   paused
-       {ms}                 none served: a rate limit allows the next job in ms
+       {ms}                 none served: a rate limit, or `fill`, allows the next job in ms
        n                    none served after n misses (0: no job is waiting; 1000 or more: call again)
-       EMQARG               lease, size, source or bytes is malformed
+       EMQARG               lease, size, source, bytes, fill or batch is malformed
        EMQSTATE             the server has lost the caller's limits; nothing was claimed
 FULL   runs: it serves existing work
 ]]
 local pending, ring, active, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local lease, size, source, review, bytes, vacates, marks, ranks, generation = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7], ARGV[8], ARGV[9]
+local fill, batch = ARGV[10], ARGV[11]
 
 -- include: number
 -- include: branded
@@ -69,6 +75,9 @@ if not lease or not size or size > 1000 then
 end
 if not bytes then
   return redis.error_reply('EMQARG bytes must be a whole number')
+end
+if fill and not (positive(fill) and positive(batch)) then
+  return redis.error_reply('EMQARG fill and batch must be whole numbers above 0')
 end
 if mixed and source ~= 'lanes+pending' and source ~= 'pending+lanes' then
   return redis.error_reply("EMQARG a source must be 'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'")
@@ -102,6 +111,12 @@ if settings.rate or settings.lane_rates then
     return waiting and { limiter.free_at - now } or 0
   end
   size = limiter and math.min(size, limiter.room) or size
+end
+
+local after_claim = nil
+if fill then
+  fill, batch = positive(fill), positive(batch)
+  -- include: filling
 end
 
 local served, misses, deadline = {}, 0, digits(now + lease)
@@ -149,6 +164,9 @@ elseif redis.pcall('EXISTS', base .. 'schedule', base .. 'flow:outbox') == 0 the
   redis.pcall('DEL', base .. 'wake', base .. 'wake:emq')
 else
   redis.pcall('DEL', base .. 'wake')
+end
+if after_claim and #served > 0 then
+  pcall(after_claim, #served)
 end
 if limiter and #served > 0 then
   limiter.record_claims(served, 'permit')

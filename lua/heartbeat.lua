@@ -36,7 +36,7 @@ BUILT  journal:seen zset    worker -> its latest heartbeat, server ms
        job:<id>     hash    whether such a job still waits
        repeat:<name> hash   `run`
        pending      zset    waiting jobs without a lane
-       meta         hash    `paused` and `rate`
+       meta         hash    `paused`, `rate` and `filling`
        taken        string  permits in use, if the queue has a rate limit
        groups       set     groups whose lane has jobs
        ring         list    groups that can be served

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import inspect
 import sys
-from collections.abc import Awaitable, Callable, Iterable, Mapping
-from contextlib import AbstractContextManager
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import fields
 from functools import cached_property
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeAlias, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, overload
 from zoneinfo import ZoneInfo
 
 from .. import sync
@@ -21,15 +19,25 @@ from ..keys import Keyspace
 from ..outbox.store import AppOutbox
 from ..queue.dropped_calls import watched
 from ..redirection import application_url
-from ..support.background import is_async
-from ..support.signatures import signature
 from ..support.stamps import module_stamp
 from .app_task import AppDecorator, AppTask
+from .batch_task import (
+    REFUSED_OPTIONS,
+    Answers,
+    AsyncLong,
+    BatchDecorator,
+    BatchMiddleware,
+    BatchTask,
+    Long,
+    Short,
+    require_own_queue,
+)
 from .celery_hints import APP_ATTRIBUTES, TASK_OPTIONS, advice_for, getattr_with
 from .handles import SyncTaskHandle, TaskHandle
 from .hooks import require_same_parameters
 from .job import HeldJob
 from .lifespan import Lifespan, require_lifespan
+from .middleware import AppMiddleware, require_app_middleware
 from .names import TaskNames
 from .options import TaskOptions
 from .prepared import PreparedCall, aenqueue_calls, enqueue_calls, require_calls
@@ -40,13 +48,13 @@ if TYPE_CHECKING:
 
 P = ParamSpec("P")
 R = TypeVar("R")
-
-AppMiddleware: TypeAlias = (
-    Callable[[HeldJob, Callable[[HeldJob], Awaitable[object]]], Awaitable[object]]
-    | Callable[[SyncJob], AbstractContextManager[object]]
-)
+T = TypeVar("T")
 
 _OPTIONS = [field.name for field in fields(TaskOptions)]
+_BATCH_OPTIONS = [
+    *("size", "wait", "concurrency", "middleware"),
+    *(name for name in _OPTIONS if name not in (*REFUSED_OPTIONS, "tz", "overlap")),
+]
 
 # The overloads overlap on purpose: the first that matches applies, as it does at run time.
 # mypy: disable-error-code="overload-overlap"
@@ -261,9 +269,100 @@ class App:
             MalformedQueue: the queue's name is invalid.
         """
         Keyspace(queue)
-        if unknown := options.keys() - _OPTIONS:
-            cure = advice_for(TASK_OPTIONS, [min(unknown)]) or f"; the options are {', '.join(_OPTIONS)}"
-            raise TypeError(f"a task has no option {min(unknown)!r}{cure}")
+        self._check_options(options, _OPTIONS, "a task")
+
+        def decorate(function: Callable[..., Any]) -> AppTask[..., ..., Any]:
+            return self._add(AppTask(self, function, queue=queue, **options))
+
+        return decorate if function is None else decorate(function)
+
+    @overload
+    def batch(self, function: Short[T, None], /) -> BatchTask[T, None, Short[T, None]]: ...
+    @overload
+    def batch(
+        self, function: Short[T, Awaitable[None]], /
+    ) -> BatchTask[T, None, Short[T, Awaitable[None]]]: ...
+    @overload
+    def batch(self, function: Short[T, Answers[R]], /) -> BatchTask[T, R, Short[T, Answers[R]]]: ...
+    @overload
+    def batch(
+        self, function: Short[T, Awaitable[Answers[R]]], /
+    ) -> BatchTask[T, R, Short[T, Awaitable[Answers[R]]]]: ...
+    @overload
+    def batch(self, function: Long[T, None], /) -> BatchTask[T, None, Long[T, None]]: ...
+    @overload
+    def batch(self, function: AsyncLong[T, None], /) -> BatchTask[T, None, AsyncLong[T, None]]: ...
+    @overload
+    def batch(self, function: Long[T, Answers[R]], /) -> BatchTask[T, R, Long[T, Answers[R]]]: ...
+    @overload
+    def batch(self, function: AsyncLong[T, Answers[R]], /) -> BatchTask[T, R, AsyncLong[T, Answers[R]]]: ...
+    @overload
+    def batch(
+        self,
+        *,
+        size: int = 100,
+        wait: Duration = 0,
+        concurrency: int = 1,
+        middleware: Iterable[BatchMiddleware] | None = None,
+        queue: str | None = None,
+        name: str | None = None,
+        attempts: int | None = None,
+        timeout: Duration | None = None,
+        backoff: Duration | Backoff | None = None,
+        strict: bool = False,
+        finish: bool = False,
+        priority: int = 0,
+        on_dead: AppTask[..., ..., Any] | None = None,
+        remember: Duration | None = None,
+    ) -> BatchDecorator: ...
+    def batch(self, function: Callable[..., Any] | None = None, **options: Any) -> Any:
+        """Turn a function that takes a list of items into a `BatchTask`, whose jobs each carry one item.
+
+            @app.batch(size=100, wait=timedelta(seconds=1))
+            def record(clicks: list[Click]) -> None: ...
+
+            record.enqueue(click)
+
+        The function may take the list of its jobs first, as in ``(jobs: list[emq.SyncJob], clicks: list[Click])``. It
+        returns ``None``, or a list with a value for each item, in the same order. A value is the item's result, an
+        outcome such as `emq.Dead`, or an exception that fails only that item. A single outcome applies to every item,
+        and any other return value dead-letters them all.
+
+        If the function raises an exception, the worker calls it again with parts of the batch, to find the items that
+        cause it. So an item can run several times in one attempt. A batch is not split after a timeout, or if its
+        jobs run at most once.
+
+        The other options are those of `task`. They apply to each item, except ``timeout``, which limits each call.
+
+        Args:
+            size: the most items in one call, up to 10,000. A call has fewer if their payloads exceed 8 MiB.
+            wait: how long items wait on the server for their batch to fill. With 0, a call gets the items that are
+                already waiting. The time starts when a worker notices the first item, or takes the previous batch.
+            concurrency: the most calls at once in each worker. The worker's own concurrency can only lower it.
+            middleware: replaces the app's middleware, apart from `emq.opentelemetry.trace_jobs`. It has the same two
+                forms, but receives the list of jobs. If the app has middleware, a worker requires this option.
+            queue: the name of a queue that no other task has; by default, the task's name. A job that waits in any
+                other queue runs as a batch of one.
+            on_dead: a task whose only parameter is ``item``, or another batch task with the same type of item.
+
+        Raises:
+            MalformedArgument: as for `task`, or the function has other parameters, or another task has its queue.
+                ``cron``, ``every``, ``limit``, ``process`` and ``rate`` are refused.
+            MalformedQueue: the queue's name is invalid.
+        """
+        if refused := min(options.keys() & REFUSED_OPTIONS.keys(), default=None):
+            raise MalformedArgument(f"a batch task cannot have {refused}, because {REFUSED_OPTIONS[refused]}")
+        self._check_options(options, _BATCH_OPTIONS, "a batch task")
+
+        def decorate(function: Callable[..., Any]) -> AppTask[..., ..., Any]:
+            return self._add(BatchTask(self, function, **options))
+
+        return decorate if function is None else decorate(function)
+
+    def _check_options(self, options: Mapping[str, Any], names: Sequence[str], subject: str) -> None:
+        if unknown := options.keys() - names:
+            cure = advice_for(TASK_OPTIONS, [min(unknown)]) or f"; the options are {', '.join(names)}"
+            raise TypeError(f"{subject} has no option {min(unknown)!r}{cure}")
         if (hook := options.get("on_dead")) is not None and not (
             isinstance(hook, AppTask) and hook.app is self
         ):
@@ -272,15 +371,13 @@ class App:
                 "define it above this task, with @app.task"
             )
 
-        def decorate(function: Callable[..., Any]) -> AppTask[..., ..., Any]:
-            task: AppTask[..., ..., Any] = AppTask(self, function, queue=queue, **options)
-            if hook is not None:
-                require_same_parameters(task, hook)
-            self._names.claim(task.function, task.options)
-            self._tasks[task.name] = task
-            return task
-
-        return decorate if function is None else decorate(function)
+    def _add(self, task: AppTask[..., ..., Any]) -> AppTask[..., ..., Any]:
+        if (hook := task.options.on_dead) is not None:
+            require_same_parameters(task, hook)
+        require_own_queue(task, self._tasks.values())
+        self._names.claim(task.function, task.options)
+        self._tasks[task.name] = task
+        return task
 
 
 def check_app(app: App) -> None:
@@ -292,13 +389,4 @@ def check_app(app: App) -> None:
     if app.lifespan is not None:
         require_lifespan(app.lifespan)
     for layer in app.middleware:
-        try:
-            signature(layer).bind(*[None] * (2 if is_async(layer) else 1))
-            is_valid = not inspect.isgeneratorfunction(layer)
-        except TypeError:
-            is_valid = False
-        if not is_valid:
-            raise MalformedArgument(
-                "a middleware must be an async function of (job, call_next), or a function of (job) that returns a "
-                f"context manager, as with @contextlib.contextmanager, not {layer!r:.80}"
-            )
+        require_app_middleware(layer)

@@ -115,17 +115,22 @@ class TaskDefinition(Generic[CallParams, EnqueueParams, R]):
         value: R = self.returns.decode(stored)
         return value
 
+    @property
+    def enqueued_as(self) -> Callable[..., object]:
+        """The function whose signature describes one job: its arguments and its result."""
+        return self.function
+
     # `arguments` and `returns` are built on first use, because an annotation may name a class that is defined later.
 
     @cached_property
     def arguments(self) -> Arguments:
         """The object that encodes and decodes the task's arguments."""
-        return Arguments(self.function, self.name, self.strict, self.options.mark)
+        return Arguments(self.enqueued_as, self.name, self.strict, self.options.mark)
 
     @cached_property
     def returns(self) -> Returns:
         """The object that encodes and decodes the task's return value."""
-        return Returns(self.function, self.name)
+        return Returns(self.enqueued_as, self.name)
 
 
 def _refuse_method(function: Any) -> None:

@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING, Any
 
 from ..errors import MalformedArgument
 from .annotations import UNRESOLVED, resolve_parameters
+from .batch_signature import ITEM
+from .batch_task import BatchTask
 from .job import HeldJob
 from .sync_job import SyncJob
 
@@ -23,7 +25,14 @@ def require_same_parameters(task: TaskDefinition[..., ..., Any], hook: TaskDefin
     A payload omits the arguments that the caller omitted, so the defaults must agree too. The hook may have further
     parameters if they have defaults.
     """
-    given, taken = _parameters(task.function), _parameters(hook.function)
+    given, taken = _parameters(task.enqueued_as), _parameters(hook.enqueued_as)
+    if isinstance(hook, BatchTask) and len(given) == 1:  # it reads a single argument of any name
+        taken = {name: taken[ITEM].replace(name=name) for name in given}
+    if isinstance(task, BatchTask) and ITEM not in taken:
+        raise MalformedArgument(
+            f"on_dead task {hook.name} must name its parameter {ITEM}, because it receives one item of batch task "
+            f"{task.name} under that name"
+        )
     for name in given | taken:
         if problem := _mismatch(name, given.get(name), taken.get(name)):
             raise MalformedArgument(

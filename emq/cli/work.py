@@ -96,7 +96,7 @@ def work(
         int | None,
         typer.Option(
             min=1,
-            help="Maximum concurrent handler calls per queue in each process.",
+            help="Maximum concurrent handler calls per queue in each process. It can only lower a batch task's own.",
             show_default=f"{CONCURRENCY}, or 1 with --batch",
         ),
     ] = None,
@@ -105,7 +105,7 @@ def work(
         typer.Option(
             min=1,
             callback=_reject_overflow,
-            help="Call the handler with a list of up to N jobs. Not for tasks.",
+            help="Call the handler with a list of up to N jobs. Tasks use @app.batch instead.",
         ),
     ] = None,
     prefetch: Annotated[

@@ -225,13 +225,14 @@ async def claim_from(
     marks: bool = False,
     ranks: str = "",
     generation: str = "",
+    fill_ms: int = 0,
 ) -> tuple[list[Claim], int | None]:
     """Claim up to ``size`` jobs. Return the claims and a time to wait.
 
     A large claim takes several script calls. If a call after the first fails, the jobs already claimed are returned.
 
-    If the last call claimed nothing because of a rate limit, the time to wait is the milliseconds until that limit
-    allows another job. Otherwise it is ``None``.
+    If the last call claimed nothing because of a rate limit or of ``fill_ms``, the time to wait is the milliseconds
+    until that allows another job. Otherwise it is ``None``.
 
     Raises:
         MalformedArgument: a number is out of range; nothing was sent.
@@ -246,8 +247,11 @@ async def claim_from(
     while len(claims) < size:
         slice_size = min(size - len(claims), CLAIM_SLICE[source])
         args = (lease_ms, slice_size, source, int(review), max_bytes or 0, int(vacates), int(marks), ranks)
+        filling = (
+            (fill_ms, size) if fill_ms and not claims else ()
+        )  # later slices take the rest of that batch
         try:
-            new_claims, wait_ms = await _claim_slice(conn, keys, (*args, generation), lease_ms)
+            new_claims, wait_ms = await _claim_slice(conn, keys, (*args, generation, *filling), lease_ms)
         except EmqError:
             if not claims:
                 raise

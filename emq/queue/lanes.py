@@ -345,6 +345,7 @@ class Lanes(QueueBase):
         marks: bool = False,
         ranks: str = "",
         _generation: str = "",
+        _fill_ms: int = 0,
     ) -> tuple[list[Claim], int | None]:
         """Like :meth:`claim_any`, but also return the milliseconds until a rate limit allows a claim, or ``None``.
 
@@ -366,6 +367,8 @@ class Lanes(QueueBase):
                 are claimed before those of any lower n, where n runs from 100 to -100. All other jobs rank as 0.
             _generation: used only by emq's own worker. The claim is refused if the server has lost the limits that
                 the worker declared; see `emq.queue.declarations.Declarations`.
+            _fill_ms: used only by emq's own worker. Nothing is claimed until ``size`` jobs are waiting, or some have
+                waited for this long.
 
         Source: lua/claim.lua
         """
@@ -385,6 +388,7 @@ class Lanes(QueueBase):
             marks,
             DJANGO_RANKS if first == "priority" else ranks,
             _generation,
+            _fill_ms,
         )
 
     async def pause(self, group: Lane) -> bool:

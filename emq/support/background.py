@@ -5,7 +5,8 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import sys
-from collections.abc import Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine, Generator
+from contextvars import Context
 from functools import partial
 from typing import Any, TypeVar
 
@@ -30,6 +31,30 @@ def start_task(work: Coroutine[Any, Any, T], **options: Any) -> asyncio.Task[T]:
 async def _after_yield(work: Coroutine[Any, Any, T]) -> T:
     await asyncio.sleep(0)
     return await work
+
+
+def in_context(context: Context, work: Coroutine[Any, Any, T]) -> Awaitable[T]:
+    """Return an awaitable that runs ``work`` in the awaiting task, but with the variables of ``context``."""
+    return _InContext(context, work)
+
+
+class _InContext(Generator[Any, Any, T]):
+    def __init__(self, context: Context, work: Coroutine[Any, Any, T]) -> None:
+        self._context = context
+        self._work = work
+
+    def __getattr__(self, name: str) -> Any:
+        """Pass on ``cr_frame`` and ``cr_await``, from which the stack of a suspended task is read."""
+        return getattr(self._work, name)
+
+    def __await__(self) -> Generator[Any, Any, T]:
+        return self
+
+    def send(self, value: Any) -> Any:
+        return self._context.run(self._work.send, value)
+
+    def throw(self, *error: Any) -> Any:
+        return self._context.run(self._work.throw, *error)
 
 
 async def cancel_and_wait(*tasks: asyncio.Task[Any]) -> None:

@@ -17,8 +17,7 @@ from ..queue.connector import Connector
 from ..queue.declarations import Declarations
 from ..queue.jobs import Queue
 from ..results import Again, Claim, Unrunnable
-from ..worker.handlers import Outcomes
-from ..worker.running.dispatcher import Work
+from ..worker.handlers import Outcomes, Work
 from ..worker.upkeep.heartbeat import Heartbeat
 from ..worker.worker import Worker
 from ..worker.workload import Workload
@@ -52,8 +51,8 @@ class LoneWorker(Worker):
     async def _claim(self, capacity: int) -> bool:
         """Treat a job that a rate limit delays for long like one that is due later: leave it in the queue."""
         has_claimed = await super()._claim(capacity)
-        if (self._rate_limit_wait_s or 0) > MAX_RATE_WAIT_S:
-            self._rate_limit_wait_s = None
+        if (self._claim_wait_s or 0) > MAX_RATE_WAIT_S:
+            self._claim_wait_s = None
         return has_claimed
 
     def _dispatch(self, claims: Sequence[Claim], leased_at: float) -> None:

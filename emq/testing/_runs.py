@@ -18,6 +18,7 @@ from ..monitoring.stats import WorkerStats
 from ..queue.jobs import Queue
 from ..results import Again, Dead, Later, described
 from ..support.clock import unfrozen
+from ..worker.fates import ItemFailed
 from ..worker.handlers import BatchHandler, EachHandler
 from ..worker.options import WorkerOptions
 from ..worker.worker import Worker
@@ -101,16 +102,25 @@ async def _test_run(
     handler: object, options: WorkerOptions | None, raise_errors: bool
 ) -> AsyncIterator[WorkerOptions]:
     """Yield the options for a series of workers. A worker runs only once, so the lifespan is entered here for all."""
-    options, errors = options or WorkerOptions(backoff=fixed(0)), list[Exception]()
+    options, errors = options or WorkerOptions(backoff=fixed(0)), list[BaseException]()
 
     async def record_error(given: Any, call_next: Callable[[Any], Awaitable[object]]) -> object:
         try:
-            return await call_next(given)
+            answer = await call_next(given)
         except (Again, Later, LeaseLost):
             raise
         except Exception as error:
-            errors.append(error)
-            raise (error if isinstance(error, Dead) else Dead(described(error))) from error.__cause__
+            raise as_death(error) from error.__cause__
+        if isinstance(answer, dict):
+            return {id: record_item(outcome) for id, outcome in answer.items()}
+        return record_item(answer)
+
+    def record_item(outcome: object) -> object:
+        return as_death(outcome.cause) if isinstance(outcome, ItemFailed) else outcome
+
+    def as_death(error: BaseException) -> Dead:
+        errors.append(error)
+        return error if isinstance(error, Dead) else Dead(described(error))
 
     lifespan = options.lifespan or Workload.of(handler).lifespan or contextlib.nullcontext
     middleware = [record_error, *options.middleware] if raise_errors else options.middleware

@@ -5,7 +5,7 @@ from __future__ import annotations
 from enum import Enum
 
 from ..app.job import HeldJob
-from ..results import Dead, Later, Unrunnable
+from ..results import Again, Dead, Later, Unrunnable, described, format_traceback
 
 
 class Fate(Enum):
@@ -21,3 +21,11 @@ def fate_of(job: HeldJob, failure: BaseException) -> Fate:
     if isinstance(failure, Later | Unrunnable):
         return Fate.POSTPONED
     return Fate.DEAD if isinstance(failure, Dead) or job.is_last_attempt else Fate.RETRIED
+
+
+class ItemFailed(Again):
+    """The outcome of an item for which a batch task has returned an exception, which is ``cause``."""
+
+    def __init__(self, cause: BaseException) -> None:
+        super().__init__(error=described(cause), traceback=format_traceback(cause))
+        self.cause = cause

@@ -12,6 +12,7 @@ from functools import partial
 from types import FrameType
 from typing import Any, TypeAlias, cast
 
+from ..app.annotations import resolve_parameters
 from ..app.job import HeldJob
 from ..errors import MalformedArgument
 from ..integration import Handler, integrations
@@ -34,6 +35,7 @@ from ..support.signatures import accepts
 from .fates import Fate, fate_of
 from .interruptions import Interrupted, was_interrupted
 from .options import Middleware
+from .workload import Batching
 
 log: logging.Logger = logging.getLogger("emq.worker")
 log.addFilter(sanitize_record)  # a handler's error often quotes its payload
@@ -41,6 +43,7 @@ log.addFilter(sanitize_record)  # a handler's error often quotes its payload
 EachHandler: TypeAlias = Callable[[HeldJob], Awaitable[object]]
 BatchHandler: TypeAlias = Callable[[Sequence[HeldJob]], Awaitable[object]]
 Outcomes: TypeAlias = dict[str, Outcome]
+Work: TypeAlias = Callable[[Sequence[HeldJob]], Awaitable[Outcomes]]
 
 _OUTCOME_TYPES = (Done, Result, Again, Later, Dead)
 
@@ -112,9 +115,7 @@ def _has_failure(answer: object) -> bool:
     return any(map(_is_failure, answer)) if isinstance(answer, list | tuple | set) else _is_failure(answer)
 
 
-def each(
-    handler: EachHandler, middleware: Sequence[Middleware], delay_of: Callable[[HeldJob], int]
-) -> Callable[[Sequence[HeldJob]], Awaitable[Outcomes]]:
+def each(handler: EachHandler, middleware: Sequence[Middleware], delay_of: Callable[[HeldJob], int]) -> Work:
     """Wrap a handler that takes one job at a time.
 
     Args:
@@ -135,15 +136,30 @@ def each(
             answer = await handler(job)
             return {job.id: DONE if answer is None else outcome_reader.outcome(job, answer)}
         except BaseException as error:
-            return {job.id: _outcome_for_error(error, jobs, delay_of)}
+            return {job.id: outcome_for_error(_as_failure(error, jobs), jobs, delay_of)}
 
     return run
 
 
+class BatchFailed(Exception):
+    """A batch handler has raised ``error``. That is not yet the outcome of ``jobs``, because they may be split."""
+
+    def __init__(
+        self, error: BaseException, jobs: Sequence[HeldJob], delay_of: Callable[[HeldJob], int]
+    ) -> None:
+        self.error = error
+        self.jobs = jobs
+        self._delay_of = delay_of
+
+    def outcomes(self, jobs: Sequence[HeldJob]) -> Outcomes:
+        """Log the error as the failure of these jobs, and return their outcomes."""
+        return dict.fromkeys([job.id for job in jobs], outcome_for_error(self.error, jobs, self._delay_of))
+
+
 def batch(
-    handler: BatchHandler, middleware: Sequence[Middleware] = ()
-) -> Callable[[Sequence[HeldJob]], Awaitable[Outcomes]]:
-    """Wrap a batch handler. Jobs missing from its result are done, and an exception applies to all jobs.
+    handler: BatchHandler, middleware: Sequence[Middleware], delay_of: Callable[[HeldJob], int]
+) -> Work:
+    """Wrap a batch handler. Jobs missing from its result are done, and an exception becomes `BatchFailed`.
 
     Raises:
         MalformedArgument: as for `each`.
@@ -156,11 +172,32 @@ def batch(
 
     async def run(jobs: Sequence[HeldJob]) -> Outcomes:
         try:
-            return outcome_reader.outcomes(jobs, await handler(jobs))
+            return outcome_reader.outcomes(jobs, await handler([*jobs]))  # the handler may change its list
         except BaseException as error:
-            return dict.fromkeys([job.id for job in jobs], _outcome_for_error(error, jobs))
+            raise BatchFailed(_as_failure(error, jobs), jobs, delay_of) from None
 
     return run
+
+
+def batch_task(
+    batching: Batching,
+    run_other: Work,
+    middleware: Sequence[Middleware],
+    delay_of: Callable[[HeldJob], int],
+) -> Work:
+    """Wrap the handler of a batch task's queue. ``run_other`` runs the job of any other task that is in that queue.
+
+    Raises:
+        MalformedArgument: a middleware says that it takes one job.
+    """
+    for layer in middleware:
+        if next(resolve_parameters(layer)).annotation is HeldJob:
+            raise MalformedArgument(
+                f"a worker's middleware receives a list of jobs in the queue of a batch task, but {layer!r:.80} takes "
+                "one job; let it take either, or move it to emq.App(middleware=[...])"
+            )
+    run_batch = batch(batching.run, middleware, delay_of)
+    return lambda jobs: run_batch(jobs) if batching.fits(jobs[0].payload) else run_other(jobs)
 
 
 def with_middleware(
@@ -175,10 +212,15 @@ def with_middleware(
 
 def _integrated(function: Handler) -> Handler:
     """Wrap an application's handler or middleware for its libraries. emq's own functions need no such wrapper."""
-    if not str(getattr(function, "__module__", "")).startswith("emq."):
+    if not is_builtin(function):
         for integration in integrations():
             function = integration.wrap_handler(function)
     return function
+
+
+def is_builtin(function: object) -> bool:
+    """Return whether a handler or a middleware is emq's own. Each such middleware takes one job or a list of jobs."""
+    return str(getattr(function, "__module__", "")).startswith("emq.")
 
 
 def _call_middleware(
@@ -218,10 +260,8 @@ def require_middleware(middleware: object, name: str) -> None:
         )
 
 
-def _outcome_for_error(
-    error: BaseException, jobs: Sequence[HeldJob], delay_of: Callable[[HeldJob], int] | None = None
-) -> Outcome:
-    """Return the outcome for a handler's exception. Re-raise a Ctrl-C or a cancellation of the task.
+def _as_failure(error: BaseException, jobs: Sequence[HeldJob]) -> BaseException:
+    """Return a handler's exception if it counts against its jobs. Re-raise a Ctrl-C or a cancellation of the task.
 
     Raises:
         Interrupted: the worker's shutdown may have caused the exception.
@@ -238,6 +278,13 @@ def _outcome_for_error(
             extra={"event_key": "emq.worker.handler_interrupted"},
         )
         raise Interrupted
+    return error
+
+
+def outcome_for_error(
+    error: BaseException, jobs: Sequence[HeldJob], delay_of: Callable[[HeldJob], int] | None = None
+) -> Outcome:
+    """Log a handler's exception, unless it is an outcome already, and return the outcome of these jobs."""
     if isinstance(error, Again | Dead) and (error.__cause__ or error.__context__):
         error.traceback = error.traceback or format_traceback(error)
     if isinstance(error, Again | Later | Dead):
@@ -252,7 +299,7 @@ def _outcome_for_error(
     job, delay_ms, next_step = jobs[0], None, ""
     if is_final := fate_of(job, error) is Fate.DEAD:
         next_step = "; dead-lettering it"
-    elif delay_of is not None:  # in a batch, each job has its own delay
+    elif delay_of is not None and len(jobs) == 1:  # in a batch, each job has its own delay
         delay_ms = delay_of(job)
         next_step = f"; retrying in {delay_ms / 1000:.1f} s"
     log.warning(

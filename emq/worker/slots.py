@@ -20,10 +20,13 @@ from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import Executor
 from contextvars import ContextVar, copy_context
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ..results import Claim
 from .threads import JobThreads
+
+if TYPE_CHECKING:
+    from .claiming.call import Call
 
 _current_slot: ContextVar[Slot | None] = ContextVar("emq_slot", default=None)
 _slot_by_task: dict[asyncio.Task[Any], Slot] = {}
@@ -34,16 +37,16 @@ class Slot:
     """One unit of a worker's concurrency. It is occupied until its task and all of its threads have finished.
 
     Attributes:
-        claim: the first job of the slot's latest call, as the server sent it.
         threads: the number of blocking calls that its handler has passed to threads, and that have not ended.
         resumed_at: the latest time at which the slot's task is known to have yielded to the event loop, in seconds of
             ``time.monotonic()``.
+        call: the slot's latest call.
     """
 
-    __slots__ = ("after_threads", "claim", "on_start", "open", "pool", "resumed_at", "task", "threads")
+    __slots__ = ("after_threads", "call", "on_start", "open", "pool", "resumed_at", "task", "threads")
 
     task: asyncio.Task[None]
-    claim: Claim
+    call: Call
     on_start: Callable[[Slot, Awaitable[bool]], Awaitable[object]]
 
     def __init__(self, pool: SlotPool) -> None:
@@ -100,10 +103,16 @@ def current_slot() -> Slot | None:
     return _current_slot.get()
 
 
+def current_call() -> Call | None:
+    """Return the handler call that the caller belongs to."""
+    slot = _current_slot.get()
+    return None if slot is None else slot.call
+
+
 def current_claim() -> Claim | None:
     """Return the running job as the server sent it, before any middleware saw it."""
     slot = _current_slot.get()
-    return None if slot is None else slot.claim
+    return None if slot is None else slot.call.claim
 
 
 def start_with(first_checkpoint: Awaitable[bool]) -> Awaitable[object]:

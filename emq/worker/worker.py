@@ -29,7 +29,7 @@ from .claiming import isolation
 from .claiming.ownership import Ownership
 from .claiming.starter import Starter
 from .claiming.waiting import Waiting
-from .handlers import BatchHandler, EachHandler
+from .handlers import BatchHandler, EachHandler, Work
 from .leasing.lease_gate import LeaseGate
 from .leasing.lease_keeper import LeaseKeeper
 from .leasing.lease_thread import shared_thread
@@ -40,7 +40,7 @@ from .policy import Policies
 from .retries import SHORT_WAIT_S, Retries
 from .running import job_log
 from .running.cancellations import watch_cancellations
-from .running.dispatcher import Dispatcher, Work
+from .running.dispatcher import Dispatcher
 from .running.finishing import Finishing
 from .running.health import Stuck, has_stuck_handler
 from .running.loop_guard import Deputy
@@ -70,9 +70,9 @@ class Worker:
 
     Pass exactly one handler. ``handler`` receives one job. If it returns, the job is completed; if it raises an
     exception, the job is retried with backoff. ``batch`` receives a list of jobs and may return a mapping of id to
-    outcome; if it raises an exception, all of those jobs are retried. Both kinds of handler can use ``emq.Again``,
-    ``emq.Later`` and ``emq.Dead`` to choose another outcome. Each claim is split evenly between jobs in lanes and jobs
-    without a lane, as long as both kinds are waiting.
+    outcome; if it raises an exception, it is called again with parts of the list, to find the jobs that fail. Both
+    kinds of handler can use ``emq.Again``, ``emq.Later`` and ``emq.Dead`` to choose another outcome. Each claim is
+    divided evenly between jobs in lanes and jobs without a lane, as long as both kinds are waiting.
 
     Delivery is at least once, so make handlers idempotent by job id. The exception is a job with a single attempt,
     which runs at most once. When a lease is lost, ``job.lease.held`` becomes false and the worker records no outcome
@@ -109,14 +109,29 @@ class Worker:
             raise MalformedArgument(
                 f"options must be emq.WorkerOptions, such as emq.WorkerOptions(max_attempts=3), not {options!r:.80}"
             )
-        self._options = replace(options, concurrency=options.concurrency or (CONCURRENCY if handler else 1))
+        if (handler is None) == (batch is None):
+            raise MalformedArgument(
+                "a worker must have exactly one handler: Worker(queue, handler), or Worker(queue, batch=handler)"
+            )
+        if isinstance(batch, Workload):
+            raise MalformedArgument(
+                "pass emq.tasks(...) as the handler, not as batch; a task chooses batches itself, with @app.batch"
+            )
+        self._workload = self._read_workload(handler)
+        self._batching = batching = self._workload.batches.get(queue.name)
+        if batching is None:
+            self._options = replace(
+                options, concurrency=options.concurrency or (CONCURRENCY if handler else 1)
+            )
+        else:
+            concurrency = min(batching.concurrency, options.concurrency or batching.concurrency)
+            self._options = replace(options, batch=batching.size, concurrency=concurrency)
         self._conn = conn = queue.conn
         self._queue = queue
         self._jobs = queue.lanes
         self._stopping = asyncio.Event()
         self._retries = Retries(queue.name, self._stopping, self._options.lease_ms)
         self._keeper = LeaseKeeper(conn.url, queue.name, self._options.lease_ms, wire=conn.wire)
-        self._workload = self._read_workload(handler)
         self._delivery = Delivery(queue, self._workload, self._retries)
         self._waiting = Waiting(queue, self._retries)
         self._maintenance = Maintenance(
@@ -139,23 +154,18 @@ class Worker:
         self._finishing = Finishing(
             self._count_finishing, self.stop_claiming, lambda: self.stop(grace_ms=options.grace_ms)
         )
-        if (handler is None) == (batch is None):
-            raise MalformedArgument(
-                "a worker must have exactly one handler: Worker(queue, handler), or Worker(queue, batch=handler)"
-            )
-        if batch is None:
-            each = self._workload.run or cast(EachHandler, handler)
-            work, jobs_per_call = handlers.each(each, middleware, policies.delay_of), 1
-        elif isinstance(batch, Workload):
-            raise MalformedArgument(
-                "a task takes one job, so pass emq.tasks(...) as the handler, not as batch"
-            )
+        if batch is not None:
+            work = handlers.batch(batch, middleware, policies.delay_of)
         else:
-            work, jobs_per_call = handlers.batch(batch, middleware), self._options.batch
+            work = handlers.each(
+                self._workload.run or cast(EachHandler, handler), middleware, policies.delay_of
+            )
+            if batching is not None:
+                work = handlers.batch_task(batching, work, middleware, policies.delay_of)
         self._records = ServerRecords(queue, self._options.lease_ms)
         self._dispatcher = Dispatcher(
             self._decide(work),
-            jobs_per_call,
+            self._options.batch if batch or batching else 1,
             self._keeper,
             Starter(self._jobs, self._retries),
             isolation.Isolator(queue, self._completer, self._options.lease_ms),
@@ -176,13 +186,16 @@ class Worker:
         self._declarer = Declarer(queue.name, self._declarations, self._retries)
         self._watch_repeats(())
         self._has_started = False
+        self._fill_ms = 0
         self._claim_reply_lost = False
         self._claiming: asyncio.Task[tuple[list[Claim], int | None]] | None = None
         self._claimed_count = 0
         self._has_asked = asyncio.Event()  # set once the server has answered a claim
         self._has_claimed = asyncio.Event()
         self._first_sources: Iterator[Literal["lanes", "pending"]] = itertools.cycle(("lanes", "pending"))
-        self._rate_limit_wait_s: float | None = None  # seconds until a rate limit allows the next claim
+        self._claim_wait_s: float | None = (
+            None  # until a rate limit, or a batch that is filling, allows a claim
+        )
         self._rate_wait_logged_at_count = -1
         self._helper_error: BaseException | None = None
         self._grace_timeout: asyncio.Timeout | None = None
@@ -244,8 +257,8 @@ class Worker:
 
         Args:
             until_empty: also return once every job is settled and none can be claimed. The worker waits for jobs that a
-                rate limit is delaying, but not for jobs that are due later, paused or held by another worker.
-                It waits for a handler that has timed out only until the worker is :attr:`stuck`.
+                rate limit is delaying, but not for jobs that are due later, paused or held by another worker, nor for
+                a batch to fill. It waits for a handler that has timed out only until the worker is :attr:`stuck`.
 
         Raises:
             Closed: the connector was closed.
@@ -256,6 +269,8 @@ class Worker:
         if self._has_started:
             raise EmqError("a worker can run only once: create a new one")
         self._has_started = True
+        if self._batching is not None and not until_empty:
+            self._fill_ms = self._batching.wait_ms
         try:
             read_all()
             lifespan = self._options.lifespan or self._workload.lifespan or contextlib.nullcontext
@@ -420,12 +435,12 @@ class Worker:
                 await (self._wait_for_settlement() if until_empty else self._dispatcher.changed.wait())
             elif await self._claim(capacity) or (was_woken and await self._promote_due_work()):
                 was_woken = False
-            elif self._rate_limit_wait_s is not None:
+            elif self._claim_wait_s is not None:
                 if until_empty:
-                    self._log_rate_wait(self._rate_limit_wait_s)
-                if was_woken:  # the wake token came from a rate-limited job, and more may follow
-                    await self._retries.pause(min(self._rate_limit_wait_s, SHORT_WAIT_S))
-                was_woken = await self._wait_for_work(self._rate_limit_wait_s)
+                    self._log_rate_wait(self._claim_wait_s)
+                if was_woken:  # the wake token came from a job that must wait, and more may follow
+                    await self._retries.pause(min(self._claim_wait_s, SHORT_WAIT_S))
+                was_woken = await self._wait_for_work(self._claim_wait_s)
             elif is_idle and not self._retries.lasts:
                 return
             elif until_empty and suspects_due_s > 0:
@@ -471,15 +486,18 @@ class Worker:
             # If a claim's reply is lost, its jobs are stuck until their leases expire. After a lost reply, therefore,
             # claim one job at a time until a claim succeeds.
             size = 1 if self._claim_reply_lost else capacity
+            # The server fills one batch at a time. A claim of less than a batch has nothing to wait for.
+            fill_ms = self._fill_ms if size >= self._options.batch else 0
             self._claiming = start_task(
                 self._jobs.claim_any_and_look(
-                    size,
+                    self._options.batch if fill_ms else size,
                     lease_ms=self._options.lease_ms,
                     first=next(self._first_sources),
                     max_bytes=self._dispatcher.prefetch.claim_bytes,
                     marks=True,
                     ranks=self._workload.ranks,
                     _generation=self._declarer.generation,
+                    _fill_ms=fill_ms,
                 )
             )
             # Shield the claim, so that an interrupted worker can still read the reply and release the claimed jobs.
@@ -496,7 +514,7 @@ class Worker:
             self._claim_reply_lost |= isinstance(error, Uncertain)
             await self._retries.pause(self._retries.failed("claiming", error))
             return True
-        self._rate_limit_wait_s = None if wait_ms is None else wait_ms / 1000
+        self._claim_wait_s = None if wait_ms is None else wait_ms / 1000
         self._claim_reply_lost = False
         self._has_asked.set()
         self._waiting.answered_at = time.monotonic()

@@ -21,8 +21,24 @@ if TYPE_CHECKING:
     from ..queue.jobs import Queue
     from ..queue.projects import Project
     from ..results import Claim, Unrunnable
-    from .handlers import EachHandler
+    from .handlers import BatchHandler, EachHandler
     from .options import JobPolicy
+
+
+@dataclass(frozen=True, slots=True)
+class Batching:
+    """How a worker serves the queue of a batch task. `emq.App.batch` describes the options.
+
+    Attributes:
+        fits: returns whether a payload is a call of that task. Any other job in the queue is run on its own.
+        run: the handler for the task's jobs.
+    """
+
+    size: int
+    wait_ms: int
+    concurrency: int
+    fits: Callable[[bytes], bool]
+    run: BatchHandler
 
 
 @dataclass(eq=False, slots=True)
@@ -33,6 +49,7 @@ class Workload:
 
     Attributes:
         run: the handler, which runs the task that a job names.
+        batches: the queues of batch tasks, by name.
         policy_for: returns the options of the task that a payload names. It is ``None`` if no task has any.
         apps: the apps that the tasks belong to. Each has the ``url`` of its server.
         project: whose jobs the worker runs. Without one, it runs every job.
@@ -57,6 +74,7 @@ class Workload:
     """
 
     run: EachHandler | None = None
+    batches: dict[str, Batching] = field(default_factory=dict)
     policy_for: Callable[[bytes], JobPolicy | None] | None = None
     apps: Collection[Any] = ()
     project: Project | None = None

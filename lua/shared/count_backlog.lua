@@ -35,10 +35,10 @@ local function count_lanes(groups)
 end
 
 -- Return the number of due jobs, which only need a worker's attention, and the number that a rate holds back. Jobs that
--- are paused, or behind a retry in an ordered lane, are neither. Beyond SAMPLE_LANES, the numbers are estimates. SSCAN
--- picks much the same lanes each time, so that two estimates can be compared.
+-- are paused, behind a retry in an ordered lane, or in a batch that is still filling, are neither. Beyond SAMPLE_LANES,
+-- the numbers are estimates. SSCAN picks much the same lanes each time, so that two estimates can be compared.
 local function count_backlog()
-  local meta = redis.call('HMGET', base .. 'meta', 'paused', 'rate')
+  local meta = redis.call('HMGET', base .. 'meta', 'paused', 'rate', 'filling')
   if meta[1] then
     return 0, 0
   end
@@ -53,6 +53,10 @@ local function count_backlog()
   rated = math.ceil(rated * scale)
   if is_used_up(meta[2]) then
     return 0, due + rated
+  end
+  local filled_at, batch = string.match(meta[3] or '', '^(%d+) (%d+)$')
+  if batch and now < tonumber(filled_at) and due < tonumber(batch) then
+    return 0, rated
   end
   return due, rated
 end

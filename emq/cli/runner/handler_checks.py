@@ -23,8 +23,8 @@ def check_batch_flag(config: Config, handler: Any) -> None:
         if not config.batch:
             return
         raise LoadError(
-            f"--batch is for a handler that takes a list of jobs, but {config.handler} runs tasks, which take one job "
-            "each; remove --batch, and set the number of jobs that run at once with --concurrency"
+            f"--batch is for a handler that takes a list of jobs, but {config.handler} runs tasks; remove --batch, "
+            "and use @app.batch for a task that takes a list, or --concurrency for the number of jobs that run at once"
         )
     if (parameter := _first_parameter(handler)) is None:
         return

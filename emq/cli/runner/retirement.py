@@ -9,6 +9,8 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import Any
 
+from ...app.job import HeldJob
+from ...worker.slots import current_call
 from .config import Config
 from .group import WorkerGroup
 
@@ -43,7 +45,8 @@ class Retirement:
 
     async def count_jobs(self, given: Any, call_next: Callable[[Any], Awaitable[Any]]) -> Any:
         """A middleware that retires the process when its last allowed job starts."""
-        self._started_jobs += len(given) if self._config.batch else 1
+        if not ((call := current_call()) and call.part):  # the jobs of a part were counted with their batch
+            self._started_jobs += 1 if isinstance(given, HeldJob) else len(given)
         if self._started_jobs >= (self._config.max_jobs or 0) and not self.has_begun:
             log.info(
                 "this process has started %d jobs, and is replaced once they have finished",

@@ -5,15 +5,16 @@ from __future__ import annotations
 import functools
 import logging
 from collections import deque
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Any
 
 from ...app.job import HeldJob
 from ...errors import LeaseLost
 from ...queue.dead_letter_log import task_name
 from ...results import Again
-from ...worker.fates import Fate, fate_of
+from ...worker.fates import Fate, ItemFailed, fate_of
 from ...worker.interruptions import was_interrupted
+from ...worker.slots import current_call
 
 IS_REPORTED = "emq_is_reported"
 """The attribute that marks another library's log record as being about a dead letter, which has its event already."""
@@ -39,17 +40,29 @@ async def report_errors(given: Any, call_next: Callable[[Any], Awaitable[object]
             scope.set_tag("emq.task", name)
             sentry_sdk.get_current_scope().set_transaction_name(name, source="task")
         try:
-            return await call_next(given)
+            answer = await call_next(given)
         except LeaseLost:
             raise
         except (Exception, SystemExit, KeyboardInterrupt) as error:
-            if any(was_interrupted(job, error) for job in jobs):
-                raise
-            dying_ids = [job.id for job in jobs if fate_of(job, error) is Fate.DEAD]
-            if dying_ids and (not isinstance(error, Again) or error.__cause__ or error.__context__):
-                sentry_sdk.capture_exception(error)
-                _reported_ids.extend(dying_ids)
+            will_split = len(jobs) > 1 and (call := current_call()) is not None and call.may_split
+            if not (will_split or any(was_interrupted(job, error) for job in jobs)):
+                _capture_if_final(error, jobs)
             raise
+        for job in jobs:
+            if isinstance(
+                outcome := answer.get(job.id) if isinstance(answer, Mapping) else answer, ItemFailed
+            ):
+                _capture_if_final(outcome.cause, [job])
+        return answer
+
+
+def _capture_if_final(error: BaseException, jobs: Sequence[HeldJob]) -> None:
+    import sentry_sdk
+
+    dying_ids = [job.id for job in jobs if fate_of(job, error) is Fate.DEAD]
+    if dying_ids and (not isinstance(error, Again) or error.__cause__ or error.__context__):
+        sentry_sdk.capture_exception(error)
+        _reported_ids.extend(dying_ids)
 
 
 def _once_per_exception() -> Callable[[Any, Any], Any]:

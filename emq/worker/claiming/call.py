@@ -12,6 +12,7 @@ from itertools import groupby, repeat
 from ...app.job import HeldJob, JobRecords
 from ...app.lease import Lease
 from ...results import Again, Claim
+from ...support.clock import now
 from ..leasing.lease_keeper import LeaseKeeper
 from ..policy import Admitted
 from ..settling.endings import Postponed, Release
@@ -38,9 +39,20 @@ class Call:
     # If this is true, the server must mark the call's jobs as started before they may run.
     needs_mark: bool = False
     is_trial: bool = False
+    # If this is true, an exception is not the outcome of several jobs: the handler gets them again in parts.
+    may_split: bool = False
     timer: asyncio.TimerHandle | None = None
     # If this is set, it replaces the handler's own outcome, for example after a timeout.
     override: Again | Postponed | Release | None = None
+    # While a batch is being split, these are the jobs that the handler has now, and when it was given them. That time
+    # is on the same clock as `Lease.until`.
+    part: Sequence[HeldJob] = ()
+    part_at: float | None = None
+
+    @property
+    def is_cancelled(self) -> bool:
+        """Whether the worker has cancelled the running handler, or has stopped waiting for it."""
+        return self.slot is None or self.override is not None or bool(self.slot.task.cancelling())
 
     @property
     def time_left_s(self) -> float:
@@ -49,8 +61,12 @@ class Call:
 
     @property
     def progress_at(self) -> float | None:
-        """When any of the call's jobs last reported progress, on the same clock as `Lease.until`."""
-        return max(filter(None, (job.lease.progress_at for job in self.jobs)), default=None)
+        """When a job last reported progress, or the latest part began. The clock is that of `Lease.until`."""
+        return max(filter(None, [self.part_at, *(job.lease.progress_at for job in self.jobs)]), default=None)
+
+    def begin_part(self, jobs: Sequence[HeldJob]) -> None:
+        """Note that the handler is about to get some of the call's jobs again. It has the whole timeout for them."""
+        self.part, self.part_at, self.blocked_s = jobs, now(), time.monotonic() - self.started_at
 
     def set_timer(self, seconds: float, callback: Callable[[Slot], None], slot: Slot) -> None:
         """Replace the call's timer."""
@@ -63,36 +79,46 @@ class Call:
             self.timer.cancel()
 
     def on_lease_lost(self, lease: Lease) -> None:
-        """Count a lost lease, and cancel the call once the leases of all its jobs are lost."""
+        """Count a lost lease, and cancel the handler once the leases of all the jobs that it has are lost."""
         self.lost += 1
-        if self.lost == len(self.jobs) and self.slot is not None and self.override is None:
+        jobs = self.part or self.jobs
+        if self.lost < len(jobs) or self.slot is None or self.is_cancelled:
+            return
+        if not any(job.lease.held for job in jobs):
+            if self.part:  # the batch's other jobs return to the queue, without using up an attempt
+                self.override = Postponed(0)
             self.cancel(self.slot)
-
-
-def needs_own_call(attempt: int, limit: int) -> bool:
-    """Return whether an attempt must not share a batch, because another job's error would then dead-letter its job.
-
-    That is the last attempt of a job that has failed before. The claim alone decides this, so it does not matter which
-    worker ran the earlier attempts. Jobs with a single attempt stay in batches, or they would never be batched at all.
-    """
-    return attempt >= limit > 1
 
 
 @dataclass(frozen=True, slots=True)
 class CallBuilder:
-    """Groups claimed jobs into calls of at most ``size`` jobs, and starts extending their leases."""
+    """Groups claimed jobs into calls of at most ``size`` jobs, and starts extending their leases.
+
+    Attributes:
+        fits_batch: in the queue of a batch task, returns whether a payload is a call of that task.
+    """
 
     size: int
     keeper: LeaseKeeper
     records: JobRecords
     cancel: Callable[[Slot], None]
+    fits_batch: Callable[[bytes], bool] | None = None
+
+    def needs_own_call(self, job: Claim | HeldJob, limit: int) -> bool:
+        """Return whether a job with this attempt limit must not share a batch.
+
+        That applies to another task's job, and to the last attempt of a job that has failed before, which a timeout or
+        an outage would otherwise dead-letter untried. The claim alone decides this, so it does not matter which worker
+        ran the earlier attempts. Jobs with a single attempt stay in batches, or they would never be batched at all.
+        """
+        return job.attempt >= limit > 1 or not (self.fits_batch is None or self.fits_batch(job.payload))
 
     def build(self, admitted: Sequence[Admitted], leased_at: float, start_by: float) -> list[Call]:
         """Return the calls for one or more jobs, in order."""
-        if self.size == 1 or all(claim.token == 1 for claim, _, _ in admitted):
-            return self._build(admitted, self.size, leased_at, start_by)
+        if self.size == 1:
+            return self._build(admitted, 1, leased_at, start_by)
         calls: list[Call] = []
-        for are_single, jobs in groupby(admitted, lambda job: needs_own_call(job[0].attempt, job[1])):
+        for are_single, jobs in groupby(admitted, lambda job: self.needs_own_call(job[0], job[1])):
             calls += self._build([*jobs], 1 if are_single else self.size, leased_at, start_by)
         return calls
 

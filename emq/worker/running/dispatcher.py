@@ -12,20 +12,20 @@ import logging
 import math
 import time
 from collections import deque
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Sequence
 from contextvars import Context, copy_context
 from functools import partial
 from typing import cast
 
 from ...app.job import HeldJob, JobRecords
 from ...results import Again, Claim, Later
-from ...support.background import start_task
+from ...support.background import in_context, start_task
 from ..claiming import isolation
-from ..claiming.call import Call, CallBuilder, needs_own_call
+from ..claiming.call import Call, CallBuilder
 from ..claiming.prefetch import CLAIM_BATCH_SIZE, Prefetch
 from ..claiming.starter import Starter
 from ..claiming.triage import must_run_alone, triage
-from ..handlers import Outcomes, describe_jobs, format_task_stack
+from ..handlers import BatchFailed, Outcomes, Work, describe_jobs, format_task_stack
 from ..interruptions import Interrupted
 from ..leasing.lease_keeper import LeaseKeeper
 from ..options import WorkerOptions
@@ -34,6 +34,7 @@ from ..settling.completer import Completer
 from ..settling.endings import Ending, Postponed, Release
 from ..settling.settler import Overdue, Settler
 from ..slots import Slot, SlotPool
+from .splitting import Split
 from .tally import Tally
 
 CANCEL_TIMEOUT_S = 1.0
@@ -57,8 +58,6 @@ ends with no others, it has left nothing behind for the next call.
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
-Work = Callable[[Sequence[HeldJob]], Awaitable[Outcomes]]
-
 
 class Dispatcher:
     """Runs a bounded number of handler calls concurrently, each with at most ``jobs_per_call`` jobs.
@@ -77,7 +76,7 @@ class Dispatcher:
     a slot.
 
     Args:
-        work: runs the handler and returns an outcome for each job.
+        work: runs the handler and returns an outcome for each job, or raises `BatchFailed`.
         jobs_per_call: the most jobs in one call.
         keeper: extends the leases of held jobs.
         starter: marks jobs as started.
@@ -110,7 +109,9 @@ class Dispatcher:
         self._completer = completer
         self._options = options
         self._policies = policies
-        self._calls = CallBuilder(jobs_per_call, keeper, records, self._cancel)
+        batching = policies.workload.batches.get(records.queue)
+        fits_batch = batching.fits if batching else None
+        self._calls = CallBuilder(jobs_per_call, keeper, records, self._cancel, fits_batch)
         # The loop guard's thread also removes calls from these two collections. Whichever thread removes a call is
         # responsible for it, so no call is both started and released.
         self._waiting_calls: deque[Call] = deque()
@@ -127,7 +128,7 @@ class Dispatcher:
         self.prefetch: Prefetch = Prefetch(options, jobs_per_call)
         self.settler: Settler = Settler(keeper, completer, policies)
         self.slots: SlotPool = SlotPool(records.queue, cast(int, options.concurrency), self._on_slot_free)
-        self.tally: Tally = Tally(is_batch=jobs_per_call > 1)
+        self.tally: Tally = Tally(has_names=jobs_per_call == 1 or batching is not None)
         self.changed: asyncio.Event = asyncio.Event()
 
     @property
@@ -149,7 +150,9 @@ class Dispatcher:
             or self._completer.releasing
         ):
             return 0
-        limit = max(self._options.batch, min(prefetch * self._jobs_per_call, CLAIM_BATCH_SIZE))
+        limit = max(
+            self._options.batch, min(prefetch, CLAIM_BATCH_SIZE // self._jobs_per_call) * self._jobs_per_call
+        )
         return min(free_calls * (1 if self._claims_singly else self._jobs_per_call), limit)
 
     @property
@@ -195,7 +198,9 @@ class Dispatcher:
             self._release_claims([claim for claim, _, _ in jobs])
         elif jobs:
             if self._claims_singly:
-                self._claims_singly = all(needs_own_call(claim.attempt, limit) for claim, limit, _ in jobs)
+                self._claims_singly = all(
+                    self._calls.needs_own_call(claim, limit) for claim, limit, _ in jobs
+                )
             self.prefetch.record_claim(claims)
             self._enqueue(self._calls.build(jobs, leased_at, start_by))
 
@@ -210,7 +215,7 @@ class Dispatcher:
                     call.jobs = ()
         if jobs:
             self._released_at = time.monotonic()
-            self._claims_singly = needs_own_call(jobs[0].attempt, jobs[0].max_attempts)
+            self._claims_singly = self._calls.needs_own_call(jobs[0], jobs[0].max_attempts)
             self.prefetch.record_wait(MAX_WAIT_S)
             self.settler.release(jobs, Release.UNSTARTED)
 
@@ -333,7 +338,7 @@ class Dispatcher:
             self._waiting_calls.appendleft(call)
             self.release_waiting()
             return None
-        call.slot, slot.claim, self._call_by_slot[slot] = slot, call.claim, call
+        call.slot, slot.call, self._call_by_slot[slot] = slot, call, call
         slot.task.set_name(f"emq-{call.claim.id}")
         return call
 
@@ -378,13 +383,35 @@ class Dispatcher:
         jobs, self._allowed_wait_s = call.jobs, MAX_WAIT_S
         if len(jobs) != 1 or not jobs[0].lease.held:
             jobs = [job for job in jobs if job.lease.held]
+            call.may_split = len(jobs) > 1 and not any(
+                map(self._policies.is_at_most_once, {job.max_attempts for job in jobs})
+            )
         if call.timeout_s < math.inf:
             call.set_timer(call.timeout_s, self._time_out, slot)
         try:
-            return await self._work(jobs) if jobs else {}
+            try:
+                return await self._work(jobs) if jobs else {}
+            except BatchFailed as error:
+                failure = error  # inside this block, the exception of each part would be chained to it
+            if not call.may_split or call.is_cancelled:
+                return failure.outcomes(jobs)
+            return await Split(call, partial(self._run_part, slot), partial(self._end_part, call)).finish(
+                failure
+            )
         except Interrupted:
             call.override = call.override or Release.INTERRUPTED
             return {}
+
+    def _run_part(self, slot: Slot, jobs: Sequence[HeldJob]) -> Awaitable[Outcomes]:
+        """Call the handler with a part of a batch, without the context variables that an earlier call has set."""
+        context = self._context.copy()
+        context.run(slot.enter)
+        context.run(decimal.setcontext, self.slots.decimal_context.copy())
+        return in_context(context, self._work_on_part(jobs))
+
+    async def _work_on_part(self, jobs: Sequence[HeldJob]) -> Outcomes:
+        await asyncio.sleep(0)  # a handler that never suspends would block the loop until the last part
+        return await self._work(jobs)
 
     async def _start_with(self, slot: Slot, first_checkpoint: Awaitable[bool]) -> None:
         """Implement `emq.worker.slots.start_with`.
@@ -421,6 +448,12 @@ class Dispatcher:
             raise Later(0)
 
     # The end of a call
+
+    def _end_part(self, call: Call, jobs: Sequence[HeldJob], outcomes: Outcomes) -> None:
+        ended_at = time.monotonic()
+        call.jobs = [job for job in call.jobs if job.id not in outcomes]
+        self.tally.add(jobs, outcomes, ended_at, max(0.0, ended_at - call.started_at - call.blocked_s))
+        self.settler.settle(jobs, outcomes)
 
     def _time_out(self, slot: Slot) -> None:
         call = self._call_by_slot[slot]
@@ -491,7 +524,7 @@ class Dispatcher:
         self.prefetch.record_call(duration_s := ended_at - call.started_at)
         # Each lease refers to its call, which refers to its jobs and their leases. Breaking this cycle lets Python
         # free the jobs at once, without waiting for the garbage collector.
-        jobs, call.jobs, call.slot, override = call.jobs, (), None, call.override
+        jobs, call.jobs, call.part, call.slot, override = call.jobs, (), (), None, call.override
         try:
             if override is not None:
                 if isinstance(override, Release):

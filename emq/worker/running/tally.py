@@ -105,11 +105,12 @@ def count_successes(counts: list[int]) -> int:
 class Tally:
     """Counts a worker's runs for each task.
 
-    An attempt does not count as a run if its job was postponed, cancelled or released.
+    An attempt does not count as a run if its job was postponed, cancelled or released. Each job of a batch is recorded
+    with the duration of the whole call.
 
     Args:
-        is_batch: whether the handler takes batches of jobs. If it does, each job is recorded with the duration of its
-            whole batch, and without a task name.
+        has_names: whether a job is recorded under the name of its task. The jobs of a raw batch handler are not,
+            because one call may have those of several tasks.
 
     Attributes:
         last_runs: the latest run of each repeat, by the repeat's name. A heartbeat removes the entries that it reports.
@@ -118,8 +119,8 @@ class Tally:
         postponed: for each task, how many times its handler has postponed a job with `Later`.
     """
 
-    def __init__(self, is_batch: bool) -> None:
-        self._is_batch = is_batch
+    def __init__(self, has_names: bool) -> None:
+        self._has_names = has_names
         self._unnamed = self._previous = TaskTally()
         self._by_prefix: dict[bytes, TaskTally] = {}
         self._repeats: dict[tuple[bytes, str | None], list[str]] = {}
@@ -130,7 +131,7 @@ class Tally:
 
     def name_of(self, payload: bytes) -> str:
         """Return the task name under which a job is reported, or `NO_TASK` if it has none. Thread-safe."""
-        may_be_call = not self._is_batch and payload.startswith(_CALL_STARTS)
+        may_be_call = self._has_names and payload.startswith(_CALL_STARTS)
         name = task_name(payload, strict=True) if may_be_call else None
         return (name or NO_TASK).encode()[:MAX_NAME_BYTES].decode(errors="ignore")
 
@@ -152,19 +153,22 @@ class Tally:
         completed, inline instead of calling ``_add_runs``.
         """
         job, task = jobs[0], self._unnamed
-        if not self._is_batch:
-            id, payload = job.id, job.payload
-            if payload[:7] in _CALL_STARTS:
-                task = self._previous
-                if payload[: len(task.prefix)] != task.prefix:
-                    task = self._previous = self._find(payload)
-            bucket = 0 if duration_s <= _SHORTEST_S else bisect_left(BOUNDS_S, duration_s)
+        if self._has_names and (payload := job.payload)[:7] in _CALL_STARTS:
+            task = self._previous
+            if payload[: len(task.prefix)] != task.prefix:
+                task = self._previous = self._find(payload)
+        if len(jobs) == 1:
+            id, bucket = job.id, 0 if duration_s <= _SHORTEST_S else bisect_left(BOUNDS_S, duration_s)
             if outcomes.get(id) is DONE and not task.has_repeat and (not bucket or job.lease.held):
                 task.last_run = (ended_at, duration_s, "completed", id)
                 task.seconds += duration_s
                 task.counts[bucket] += 1
                 return
-        elif countOf(outcomes.values(), DONE) == len(jobs) and not task.has_repeat and job.lease.held:
+        elif (
+            countOf(outcomes.values(), DONE) == len(jobs)
+            and not task.has_repeat
+            and all(each.lease.held for each in jobs)
+        ):
             self._add_runs(task, job, (ended_at, duration_s, "completed", job.id), len(jobs))
             return
         for job in jobs:

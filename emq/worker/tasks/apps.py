@@ -8,6 +8,7 @@ from typing import Any, TypeVar
 
 from ...app.app_task import AppTask
 from ...app.application import App, check_app
+from ...app.batch_task import BatchTask, require_own_queue
 from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
 from ...outbox.store import Store
@@ -18,6 +19,7 @@ from ...queue.projects import Project
 from ...results import WAIT_FOR_WORKER
 from ...support.wrappers import wrapper_above
 from ..workload import Workload
+from .batch_runner import BatchRunner
 from .handler import TaskHandler
 from .processes import ProcessPool, ProcessRunner, system_refusal
 from .runner import Runner
@@ -45,8 +47,8 @@ def tasks(
 
     Raises:
         MalformedArgument: an item is not a task, two tasks have the same name, the type of an argument is not
-            supported, a periodic task requires arguments or has a decorator above ``@app.task``, or a child process
-            could not import a task with ``process=True``.
+            supported, a periodic task requires arguments or has a decorator above ``@app.task``, a child process
+            could not import a task with ``process=True``, or a batch task would skip its app's middleware.
     """
     wait_ms = to_ms(wait_for_worker, "wait_for_worker")
     by_name: dict[str, AppTask[..., ..., Any]] = {}
@@ -62,10 +64,13 @@ def tasks(
             # This is not an error yet, because the worker may serve only the app's other queues.
             workload.unsupported[task.name] = (task.queue_name, refusal)
             continue
-        middleware = task.app.middleware
-        runners.append(
-            ProcessRunner(task, middleware, pool) if task.process else Runner(task, middleware, workload)
-        )
+        if isinstance(task, BatchTask):
+            require_own_queue(task, by_name.values())  # the tasks may belong to several apps
+            runners.append(BatchRunner(task, workload))
+        elif task.process:
+            runners.append(ProcessRunner(task, task.app.middleware, pool))
+        else:
+            runners.append(Runner(task, task.app.middleware, workload))
     workload.on_stop = pool.close
     return TaskHandler(runners, workload, wait_ms).attach()
 

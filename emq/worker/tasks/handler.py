@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import timedelta
+from functools import partial
 
 from ...app.arguments import parse_payload
 from ...app.job import HeldJob
@@ -17,7 +18,8 @@ from ...results import WAIT_FOR_WORKER, Again, Claim, Dead, Unrunnable
 from ...support.trace_context import TASK_PREFIX
 from ..options import JobPolicy
 from ..slots import current_claim
-from ..workload import Workload
+from ..workload import Batching, Workload
+from .batch_runner import BatchRunner
 from .runner import Runner
 
 log: logging.Logger = logging.getLogger("emq.worker")
@@ -54,6 +56,12 @@ class TaskHandler:
         workload = self._workload
         workload.run, workload.refusal_for, workload.refuse = self.run, self._refusal_for, self._refuse
         workload.policy_for = self._policy_for if self.has_policies() else None
+        for runner in self.runners.values():
+            if isinstance(runner, BatchRunner):
+                task, fits, run = runner.task, partial(self._fits, runner), partial(self._run_batch, runner)
+                workload.batches[task.queue_name] = Batching(
+                    task.size, task.wait_ms, task.concurrency, fits, run
+                )
         return workload
 
     def find(self, name: str) -> Runner | None:
@@ -66,20 +74,12 @@ class TaskHandler:
 
     async def run(self, job: HeldJob) -> object:
         """Run the task that a job names, and return the job's outcome."""
-        if self._has_outbox is None:  # decided only now, because an app may get its outbox in its lifespan
-            self._has_outbox = self._workload.outbox() is not None
         runner, values = self._read_call(job.payload)
         name = runner.task.name
         if (claim := current_claim()) is not None and claim.payload is not job.payload:
             self._require_same_options(runner, claim.payload)
             name = task_name(claim.payload) or name  # the job's handle belongs to the task that was enqueued
-        job.lease._task = name.encode()
-        if self._has_outbox or job.max_attempts == 1:
-            job.lease.kept_id_ms = max(
-                job.lease.kept_id_ms, KEPT_ID_MS if self._has_outbox else MIN_KEPT_ID_MS
-            )
-        if (remember_ms := runner.task.options.remember_ms) is not None:
-            job.lease._remember_ms = remember_ms
+        self._prepare_lease(job, runner, name.encode())
         running = [] if claim is None else [job]  # a job that a test has made has no claim
         token = current_job.set(running)
         try:
@@ -91,9 +91,42 @@ class TaskHandler:
             if current_job.get(None) is running:
                 current_job.reset(token)
         if type(outcome) is RefusedResult:
-            problem = f"cannot store a result of task {runner.task.name}"
-            self._log_once(problem, f"Its job still completes: {outcome.reason}")
+            self._log_refused_result(runner, outcome)
         return outcome
+
+    async def _run_batch(self, runner: BatchRunner, jobs: Sequence[HeldJob]) -> object:
+        name = runner.task.name.encode()
+        for job in jobs:
+            self._prepare_lease(job, runner, name)
+        token = current_job.set(running := [*jobs])
+        try:
+            answer = await runner.run_batch(jobs)
+        finally:
+            running.clear()
+            if current_job.get(None) is running:
+                current_job.reset(token)
+        for outcome in answer.values() if isinstance(answer, Mapping) else ():
+            if type(outcome) is RefusedResult:
+                self._log_refused_result(runner, outcome)
+        return answer
+
+    def _fits(self, runner: Runner, payload: bytes) -> bool:
+        return self._runner_for(payload) is runner
+
+    def _prepare_lease(self, job: HeldJob, runner: Runner, name: bytes) -> None:
+        """Record what the server must keep once a job has completed."""
+        if self._has_outbox is None:  # decided only now, because an app may get its outbox in its lifespan
+            self._has_outbox = self._workload.outbox() is not None
+        lease = job.lease
+        lease._task = name
+        if self._has_outbox or job.max_attempts == 1:
+            lease.kept_id_ms = max(lease.kept_id_ms, KEPT_ID_MS if self._has_outbox else MIN_KEPT_ID_MS)
+        if (remember_ms := runner.task.options.remember_ms) is not None:
+            lease._remember_ms = remember_ms
+
+    def _log_refused_result(self, runner: Runner, result: RefusedResult) -> None:
+        problem = f"cannot store a result of task {runner.task.name}"
+        self._log_once(problem, f"Its job still completes: {result.reason}")
 
     def _require_same_options(self, runner: Runner, claimed_payload: bytes) -> None:
         """Refuse a job whose payload a middleware has replaced, if the worker has admitted it with other options."""

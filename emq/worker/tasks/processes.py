@@ -76,7 +76,7 @@ class ProcessRunner(Runner):
         return await call_async(partial(self._ask_child, job))
 
     async def _ask_child(self, job: HeldJob) -> object:
-        with self._entered(job):
+        with self._entered(job, None):
             source = (self._location, self._options, running_job())
             return await self._pool.run(source, job.payload, self.task.timeout_ms)
         return DONE  # a middleware has suppressed the exception

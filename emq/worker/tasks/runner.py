@@ -71,6 +71,10 @@ class Runner:
             return self.task.arguments.call(job, values)
         return call_checked(self.task.arguments.call, job, values)
 
+    def subject_of_contexts(self, job: HeldJob, values: Any) -> object:
+        """Return the argument of a plain middleware."""
+        return SyncJob._make(job)
+
     async def in_thread(self, function: Callable[[], object]) -> object:
         """Return the result of a blocking function."""
         loop, context = asyncio.get_running_loop(), copy_context()
@@ -85,21 +89,21 @@ class Runner:
         try:
             if not self._contexts:
                 return self.invoke(job, values)
-            with self._entered(job):
+            with self._entered(job, values):
                 return self.invoke(job, values)
         except StopIteration as error:  # a future cannot raise it, so its waiter would hang
             raise RuntimeError("the task raised StopIteration") from error
         return DONE  # a middleware has suppressed the exception
 
     async def _call_in_contexts(self, job: HeldJob, values: Any) -> object:
-        with self._entered(job):
+        with self._entered(job, values):
             return await self.invoke(job, values)
         return DONE
 
-    def _entered(self, job: HeldJob) -> contextlib.ExitStack[bool]:
+    def _entered(self, job: HeldJob, values: Any) -> contextlib.ExitStack[bool]:
         with contextlib.ExitStack() as stack:
             for make_context in self._contexts:
-                stack.enter_context(make_context(SyncJob._make(job)))
+                stack.enter_context(make_context(self.subject_of_contexts(job, values)))
             return cast("contextlib.ExitStack[bool]", stack.pop_all())
 
 

@@ -1,0 +1,118 @@
+"""Calls a batch task's function with the items of many jobs, and turns its answers into their outcomes."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from ...app.arguments import parse_payload
+from ...app.batch_signature import ITEM
+from ...app.batch_task import BatchTask
+from ...app.job import HeldJob
+from ...app.sync_job import SyncJob
+from ...errors import MalformedArgument
+from ...queue.dropped_calls import call_checked
+from ...results import DONE, Again, Dead, Later, ungrouped
+from ..fates import ItemFailed
+from ..handlers import is_builtin, outcome_for_error, with_middleware
+from ..workload import Workload
+from .runner import Runner, as_job
+
+
+class Batch(NamedTuple):
+    """The jobs of one call and their decoded items. It takes the place of a job's arguments in `Runner`'s methods."""
+
+    jobs: list[HeldJob]
+    items: list[Any]
+
+
+class BatchRunner(Runner):
+    """Runs the jobs of one batch task. Their items are decoded inside the async middleware, which may leave some out.
+
+    Raises:
+        MalformedArgument: the type of the items is not supported, or the task would skip its app's middleware.
+    """
+
+    task: BatchTask[Any, Any, Any]
+    _workload: Workload
+
+    def __init__(self, task: BatchTask[Any, Any, Any], workload: Workload) -> None:
+        super().__init__(task, _middleware_of(task), workload)
+        self._read_arguments, self.read = self.read, self._read_item
+
+    async def run(self, job: HeldJob, values: Any) -> object:
+        """Run a job that waits in another queue than the task's own, as a batch of one."""
+        answer = await self.run_batch([job])
+        return answer.get(job.id) if isinstance(answer, Mapping) else answer
+
+    def run_batch(self, jobs: Sequence[HeldJob]) -> Awaitable[object]:
+        """Return one outcome for all of these jobs, or the outcomes by id, as the async middleware leaves them."""
+        return as_job(with_middleware(self._outcomes, self._layers))(jobs)
+
+    def invoke(self, job: HeldJob, values: Batch) -> Any:
+        return self.task.call(*values) if self.task.is_async else call_checked(self.task.call, *values)
+
+    def subject_of_contexts(self, job: HeldJob, values: Batch) -> object:
+        return [*map(SyncJob._make, values.jobs)]
+
+    async def _outcomes(self, jobs: Sequence[HeldJob]) -> object:
+        batch, refusals = Batch([], []), dict[str, object]()
+        for job in jobs:
+            try:
+                batch.items.append(self._item_of(job))
+                batch.jobs.append(job)
+            except (Again, Dead) as refusal:
+                refusals[job.id] = refusal
+        if not batch.jobs:
+            return refusals
+        answers = await self.call(batch.jobs[0], batch)
+        if answers is None and not refusals:
+            return DONE
+        return self._outcomes_of(batch.jobs, answers) | refusals
+
+    def _item_of(self, job: HeldJob) -> object:
+        name, arguments, details = parse_payload(job.payload)
+        if name != self.task.name:
+            raise self._workload.refuse(f"batch task {self.task.name} was given a call of task {name!r:.80}")
+        try:
+            return self._read_item(arguments, details)
+        except ValueError as error:
+            raise self._workload.refuse(f"invalid arguments for task {name}: {error}") from error
+
+    def _read_item(self, arguments: Mapping[str, object], details: Any) -> object:
+        if ITEM not in arguments and len(arguments) == 1:  # the job was enqueued for an ordinary task
+            ((name, value),) = arguments.items()
+            arguments, details = {ITEM: value}, {ITEM: details.get(name)} if type(details) is dict else None
+        return self._read_arguments(arguments, details)[ITEM]
+
+    def _outcomes_of(self, jobs: Sequence[HeldJob], answers: object) -> dict[str, object]:
+        if isinstance(answers, list | tuple) and len(answers) == len(jobs):
+            return {job.id: self._outcome_of(job, answer) for job, answer in zip(jobs, answers, strict=True)}
+        if not (answers is None or answers is DONE or isinstance(answers, Again | Later | Dead)):
+            given = f"{len(answers):,}" if isinstance(answers, list | tuple) else type(answers).__name__
+            answers = Dead(
+                f"batch task {self.task.name} must return None, or a list with a value for each of its {len(jobs):,} "
+                f"items, not {given}"
+            )
+        return dict.fromkeys([job.id for job in jobs], DONE if answers is None else answers)
+
+    def _outcome_of(self, job: HeldJob, answer: object) -> object:
+        if isinstance(answer, BaseException):
+            outcome = outcome_for_error(error := ungrouped(answer), [job])
+            return outcome if outcome is error else ItemFailed(error)
+        if isinstance(answer, type) and issubclass(answer, BaseException):
+            return Dead(
+                f"batch task {self.task.name} returned the class {answer.__name__}, not an instance of it"
+            )
+        return self.task.returns.outcome(answer)
+
+
+def _middleware_of(task: BatchTask[Any, Any, Any]) -> list[Any]:
+    """Return the task's own middleware, inside those of its app's layers that can take a list of jobs."""
+    inherited: list[Any] = [layer for layer in task.app.middleware if is_builtin(layer)]
+    if task.middleware is None and len(inherited) < len(task.app.middleware):
+        raise MalformedArgument(
+            f"the app's middleware takes one job, so it cannot wrap batch task {task.name}; pass "
+            "@app.batch(middleware=[...]) with functions that take a list of jobs, or middleware=[] if it needs none"
+        )
+    return [*inherited, *(layer for layer in task.middleware or () if layer not in inherited)]
