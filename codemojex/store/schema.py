@@ -710,7 +710,7 @@ heartbeats = Table(
 )
 
 # Small values that the checks and alerts of all processes share; see store/monitor_state.py. This table also holds
-# the records of deletions and bans; see play/people/decisions.py.
+# the records of deletions and bans; see play/people/decisions.py and play/rooms/known_secrets.py.
 monitor_state = Table(
     "monitor_state",
     metadata,

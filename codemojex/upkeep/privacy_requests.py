@@ -165,7 +165,7 @@ class PrivacyWorker:
             player = players.known_player(tx, request.player_id)
             if player is None:
                 return []
-            deleted_count = forget_batch(tx, player, now)
+            deleted_count = forget_batch(tx, player, self._mark(player.id), now)
             if deleted_count:
                 requests.advance(tx, request, deleted_count)
                 return []

@@ -219,7 +219,9 @@ async def _rivals(table):
     def accept(tx):
         code = challenges.get_or_create_code(tx, table.ada, table.game, T0, random.Random(1))
         room = rooms.enter(tx, ChatRef(BO.id, "private", "Bo"), T0)
-        game = challenges.accept(tx, players.upsert_player(tx, BO, T0), room, code, T0, random.Random(1)).game
+        game = challenges.accept(
+            tx, players.upsert_player(tx, BO, T0), room, code, T0, random.Random(1), "mark"
+        ).game
         challenges.challenge_code_of(tx, game.id)
         settlement.settle(tx, game.id, T0, mint, EndReason.GAVE_UP, tz="UTC")
         assert rivalries.recent_rivalries(tx, ADA.id, 5)

@@ -131,7 +131,9 @@ async def test_folding_old_games_does_not_change_stats_or_leaderboards(store, mo
     friend = await open_table(store, [CY])
     await friend.settle(EndReason.GAVE_UP)
     opened = await store.transact(
-        lambda tx: challenges.accept(tx, friend.people[CY.id], friend.room, code, LATER, random.Random(1))
+        lambda tx: challenges.accept(
+            tx, friend.people[CY.id], friend.room, code, LATER, random.Random(1), "mark"
+        )
     )
     assert opened.game.commitment == shared.commitment
     changes = [{"player_id": who.id, "closed_at": T0, "game_id": 0, "moved": 1} for who in (BO, CY)]

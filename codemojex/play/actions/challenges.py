@@ -117,7 +117,8 @@ def rematch(ctx: Context, game_id: int) -> ChallengeAccepted | RematchStarted | 
 
 
 def _accept(ctx: Context, code: str) -> ChallengeAccepted:
-    challenge = challenges.accept(ctx.tx, ctx.player(), ctx.room(), code, ctx.now, ctx.rules.rng)
+    mark = ctx.rules.mark(ctx.actor.id)
+    challenge = challenges.accept(ctx.tx, ctx.player(), ctx.room(), code, ctx.now, ctx.rules.rng, mark)
     ctx.send_card(challenge.game, ctx.actor.id, fresh=True)
     return ChallengeAccepted(challenge, _switch_to_solo(ctx))
 

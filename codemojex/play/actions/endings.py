@@ -60,7 +60,7 @@ def give_up(
     game = ctx.running(room)
     if game is None or game_id not in (None, game.id):
         raise NothingToGiveUp
-    player = None if is_anonymous_admin else ctx.player_in(game)
+    player = None if is_anonymous_admin else ctx.resume(game)
     if not game.takes_guesses(ctx.moved_at):
         if ctx.may_overtake_guesses(room):
             raise NothingToGiveUp

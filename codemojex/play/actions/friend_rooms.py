@@ -14,6 +14,7 @@ from codemojex.play.actions.games import Resumed, Started, game_in_play, open_ga
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
+from codemojex.play.lifecycle import votes
 from codemojex.play.outbox import kinds, payloads
 from codemojex.play.people import players
 from codemojex.play.rooms import members
@@ -127,6 +128,7 @@ def change_code(ctx: Context, *, remove: int | None = None) -> Lobby | Started |
     if remove is not None and remove in {other.player_id for other in others}:
         members.remove_member(ctx.tx, remove, ctx.now)
         ctx.write(kinds.PUT_OUT.to(remove, {}, player_id=remove))
+        _recount_votes(ctx, room, remove)
     return _lobby(ctx, replace(room, code=members.change_code(ctx.tx, room, ctx.rules.rng)))
 
 
@@ -145,13 +147,13 @@ def join(ctx: Context, code: str) -> Joined:
     daily.end(ctx.tx, player.id)
     room_members = members.current_members(ctx.tx, room.id)
     others = [member for member in room_members if member.player_id != player.id]
-    game = ctx.running(room)
     if previous_room is None or previous_room.id != room.id:
         data = payloads.Joined(name=player.name, id=player.id, here=len(room_members), awaits=room.awaits)
         ctx.write(*(kinds.JOINED.to(other.player_id, data, player_id=player.id) for other in others))
         if previous_room is not None:
             _announce_departure(ctx, previous_room)
-    if game is not None:
+        _recount_votes(ctx, room, player.id)
+    if (game := ctx.running(room)) is not None:
         ctx.send_card(game, player.id)
     is_playing = game is not None or _start_if_all_joined(ctx, room, room_members) is not None
     return Joined(room, others, is_playing)
@@ -218,3 +220,11 @@ def _announce_departure(ctx: Context, room: Room) -> None:
     others, player = members.current_members(ctx.tx, room.id), ctx.player()
     data = payloads.Person(name=player.name, id=player.id)
     ctx.write(*(kinds.LEFT.to(other.player_id, data, player_id=player.id) for other in others))
+    _recount_votes(ctx, room, player.id)
+
+
+def _recount_votes(ctx: Context, room: Room, player_id: int) -> None:
+    """Count the votes to give up the room's game again, now that a player has entered or left the room."""
+    if (game := ctx.running(room)) is not None:
+        ctx.announce(*votes.recount(ctx.tx, game.id, player_id, ctx.now, ctx.rules.mint, ctx.rules.tz))
+        ctx.session.cache.games.clear()

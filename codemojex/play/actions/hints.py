@@ -27,7 +27,7 @@ def ask(ctx: Context, game_id: int | None = None, position: int | None = None) -
     player_id, is_private = ctx.player_id(), ctx.actor.private
     if not (is_private or ctx.actor.in_app) and not rooms.has_private_chat(ctx.tx, player_id):
         return None
-    player = ctx.player_in(game)
+    player = ctx.resume(game)
     earlier_hints = hints.revealed_symbols(ctx.tx, game.id, player.id)
     if position is None and len(earlier_hints) < hints.MAX_HINTS:
         ctx.session.rates.charge(player.id, [RateLimitKind.HINT], ctx.at)

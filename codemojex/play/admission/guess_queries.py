@@ -22,7 +22,7 @@ from codemojex.game.admission import EarlierGuess, TokenBucket
 from codemojex.store.engine import TryAgain
 from codemojex.store.predicates import any_row
 from codemojex.store.records import fetch
-from codemojex.store.schema import AnySelect, UtcDateTime, drafts, games, guesses, players
+from codemojex.store.schema import AnySelect, UtcDateTime, drafts, games, guesses, players, pseudonyms
 from codemojex.store.statements import in_list, rows_from_json, upsert_rows
 
 Rows = Sequence[Mapping[str, object]]
@@ -41,6 +41,7 @@ class StoredState(NamedTuple):
         draft_id: the id of the player's draft in this game, or None if they have no draft or it is empty.
         is_correct, has_solved: whether the submission is the game's secret, and whether a stored guess of the player
             is. The database compares them, so the secret is never loaded into this process.
+        may_be_returning: this would be the player's first guess in a game that has a forgotten player's moves.
     """
 
     original: tuple[str, int, int] | None
@@ -52,6 +53,7 @@ class StoredState(NamedTuple):
     draft_id: int | None
     is_correct: bool
     has_solved: bool
+    may_be_returning: bool
 
 
 def stored_states(tx: Connection, submitted: Rows) -> list[StoredState]:
@@ -74,6 +76,7 @@ def stored_states(tx: Connection, submitted: Rows) -> list[StoredState]:
             draft_id=row.draft,
             is_correct=row.is_correct,
             has_solved=row.has_solved,
+            may_be_returning=row.has_pseudonyms and not (row.number or row.first),
         )
         for row in rows
     ]
@@ -142,6 +145,7 @@ def _stored_state_query(dialect: str) -> AnySelect:
         .scalar_subquery()
     )
     has_solved = any_row(guesses.c.number, this_game, this_player, guesses.c.symbols == secret)
+    has_pseudonyms = any_row(pseudonyms.c.game_id, pseudonyms.c.game_id == submission.game_id)
     # Use subqueries instead of joins. PostgreSQL assumes that the JSON parameter holds 100 rows, however few it has,
     # and to join that many rows it would scan the whole `guesses` table.
     return (
@@ -152,6 +156,7 @@ def _stored_state_query(dialect: str) -> AnySelect:
         .add_columns(_max_or_zero(guesses.c.number, this_game, this_player).label("number"))
         .add_columns(draft_query.scalar_subquery().label("draft"))
         .add_columns((submission.symbols == secret).label("is_correct"), has_solved.label("has_solved"))
+        .add_columns(has_pseudonyms.label("has_pseudonyms"))
         .join_from(players, submission.place.table, players.c.id == submission.player_id)
         .order_by(submission.place)
         .with_for_update(of=players, key_share=True)

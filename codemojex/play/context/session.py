@@ -43,20 +43,21 @@ class Session:
     @cached_property
     def guesses(self) -> Guesses:
         """The `Guesses` instance that admits guesses in this transaction."""
-        return Guesses(self.tx, self.now, self.rules.mint, self.rules.limits, self.rules.tz)
+        rules = self.rules
+        return Guesses(self.tx, self.now, rules.mint, rules.limits, rules.tz, rules.mark)
 
     def register(self, people: Collection[Person], reachable_ids: Collection[int] = ()) -> dict[int, Player]:
         """Create or update the players for different people, and return them by id. Every new player is stored here.
 
         Call this only for people who have explicitly asked to take part. A player who was forgotten gets their guesses
-        in open games back, so deleting their data does not reset a game.
+        in the daily puzzle back; see `pseudonyms`.
 
         Args:
             reachable_ids: those whose request proves that the bot may send them private messages.
         """
         registered = players.upsert_all(self.tx, people, self.now, reachable_ids)
         new_ids = [id for id, player in registered.items() if player.created_at == self.now]
-        pseudonyms.restore_progress(self.tx, {self.rules.mark(id): id for id in new_ids})
+        pseudonyms.restore_dailies(self.tx, {self.rules.mark(id): id for id in new_ids})
         return registered
 
     def check_access(

@@ -1,11 +1,12 @@
 """Give up a game. A solo game ends immediately; a shared game ends when a majority of its players vote for it.
 
 A group admin can vote without having guessed, and can end a game that has no players. Friends who have left a room
-neither vote nor count towards the majority.
+neither vote nor count towards the majority, and nor do forgotten players. `recount` applies such a change.
 """
 
 from __future__ import annotations
 
+import json
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from datetime import datetime
@@ -22,8 +23,10 @@ from codemojex.game.refusals import (
     VoteCounted,
 )
 from codemojex.play.lifecycle.settlement import SettledGame, settle
-from codemojex.play.outbox import kinds
-from codemojex.play.outbox.outbox import Mint
+from codemojex.play.outbox import kinds, outbox, payloads
+from codemojex.play.outbox.new_notice import NewNotice
+from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef
+from codemojex.play.people import players
 from codemojex.play.people.players import Player
 from codemojex.play.people.pseudonyms import is_pseudonym
 from codemojex.play.rooms import games, members
@@ -112,6 +115,61 @@ def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str) -> Set
     if not lock_game(tx, game_id, now).open:
         return settle(tx, game_id, now, mint, tz=tz)
     return settle(tx, game_id, now, mint, EndReason.GAVE_UP, tz=tz, by_operator=True)
+
+
+def recount(
+    tx: Connection, game_id: int, player_id: int, now: datetime, mint: Mint, tz: str
+) -> list[NoticeRef]:
+    """Count a game's votes again, because a player has left its room, returned to it or been forgotten.
+
+    The game ends if the votes are now a majority. Otherwise the messages that show the count are edited.
+
+    Args:
+        player_id: that player, or their pseudonym.
+        tz: DAILY_TZ.
+    """
+    # Lock first, so that either this count sees a concurrent vote, or that vote's count sees this change.
+    if not lock_game(tx, game_id, now).open or not (voter_ids := voters(tx, game_id)):
+        return []
+    if player_id not in (participant_ids := set(_participant_ids(tx, game_id))):
+        return []
+    room = tx.execute(_SELECT_ROOM, {"game": game_id}).one()
+    member_ids = members.member_chat_ids(tx, room.id) if room.kind == RoomKind.LINK else None
+    eligible_ids = eligible_voters(participant_ids, member_ids)
+    vote = tally(voter_ids, eligible_ids)
+    if vote.votes < vote.needed:
+        return outbox.write_many(tx, mint, now, _count_edits(tx, game_id, vote, voter_ids & eligible_ids))
+    settled_game = settle(tx, game_id, now, mint, EndReason.GAVE_UP, tz=tz)
+    return [] if settled_game is None else settled_game.notices
+
+
+def _count_edits(tx: Connection, game_id: int, vote: Vote, voter_ids: set[int]) -> list[NewNotice]:
+    """Return the edits that show a new count. A message names its voter only if that vote still counts."""
+    # A chat shows only the latest vote, because each vote replaces the message about the previous one.
+    latest_notices = {
+        row.chat_id: row for row in tx.execute(_SELECT_VOTE_NOTICES, {"game": game_id})
+    }.values()
+    named_ids = voter_ids.intersection(shown.player_id for shown in latest_notices)
+    named_voters = {id: players.known_player(tx, id) for id in named_ids}
+    edits = []
+    for shown in latest_notices:
+        message_id = json.loads(shown.data).get("edits") if shown.is_pending else shown.message_id
+        if message_id is None:
+            continue
+        data = payloads.Vote(votes=vote.votes, needed=vote.needed, game=game_id, edits=message_id)
+        data["voted"] = shown.chat_id in voter_ids
+        if (voter := named_voters.get(shown.player_id)) is not None:
+            data["name"], data["player_id"] = voter.name, voter.id
+        edits.append(
+            kinds.VOTE.to(
+                shown.chat_id,
+                data,
+                thread_id=shown.thread_id,
+                player_id=data.get("player_id"),
+                game_id=game_id,
+            )
+        )
+    return edits
 
 
 def eligible_voters(participants: Iterable[int], member_ids: Iterable[int] | None = None) -> set[int]:
@@ -213,6 +271,15 @@ def _is_opener_gone(tx: Connection, opener_id: int, room: Room) -> bool:
 
 _SELECT_PARTICIPANTS = union(
     *(select(table.c.player_id).where(table.c.game_id == bindparam("game")) for table in (guesses, votes))
+)
+_SELECT_ROOM = (
+    select(*schema.rooms.c["id", "kind"]).join(schema.games).where(schema.games.c.id == bindparam("game"))
+)
+_SELECT_VOTE_NOTICES = (
+    select(*notices.c["chat_id", "thread_id", "player_id", "message_id", "data"])
+    .add_columns(PENDING.label("is_pending"))
+    .where(notices.c.game_id == bindparam("game"), notices.c.kind == kinds.VOTE.name)
+    .order_by(notices.c.id)
 )
 _SELECT_VOTERS = select(votes.c.game_id, votes.c.player_id).where(in_list(votes.c.game_id, "games"))
 

@@ -39,10 +39,11 @@ from codemojex.play.people import access, decisions, pseudonyms, sightings
 from codemojex.play.people.decisions import Deletion
 from codemojex.play.people.players import Player
 from codemojex.play.privacy import live_messages
+from codemojex.play.rooms import known_secrets
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
-from codemojex.store.locks import lock_player
+from codemojex.store.locks import lock_games, lock_player
 from codemojex.store.postgres import plan_each_call
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN, is_not_about_a_guess
 from codemojex.store.schema import (
@@ -275,6 +276,10 @@ def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint,
     refs += contestants.leave(tx, mint, now, player.id, contestants.rooms_listing(tx, player.id))
     _refresh_live_views(tx, player.id)
     open_game_ids = live_messages.find_games(tx, player.id)
+    lock_games(
+        tx, open_game_ids
+    )  # counting their votes needs these locks, which come before those of guesses
+    known_secrets.remember(tx, mark, games.c.opened_by == player.id)
     pseudonym_id = _create_pseudonym(tx, now)
     pseudonyms.link_open_games(tx, player.id, pseudonym_id, mark)
     params = {"player": player.id, "pseudonym": pseudonym_id}
@@ -287,7 +292,7 @@ def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint,
         tx.execute(delete(table).where(table.c.player_id == player.id))
     erase_notices(tx, player, pseudonym_id, now)
     tx.execute(delete(cards).where(cards.c.player_id == player.id))
-    refs += live_messages.redraw(tx, open_game_ids, pseudonym_id, now, mint)
+    refs += live_messages.redraw(tx, open_game_ids, pseudonym_id, now, mint, tz)
     erase_traces(tx, player.id)
     sightings.forget(tx, mark)
     access.keep_ban(tx, player.id, mark)
@@ -315,7 +320,7 @@ def _refresh_live_views(tx: Connection, player_id: int) -> None:
 FORGET_BATCH_SIZE = 100  # small, so that other writers are blocked only briefly
 
 
-def forget_batch(tx: Connection, player: Player, now: datetime) -> int:
+def forget_batch(tx: Connection, player: Player, mark: str, now: datetime) -> int:
     """Erase one batch of a person's history. Return the row count, or 0 once `forget` can erase the rest.
 
     Each batch uses a new pseudonym, so that nothing links all those games to one person.
@@ -326,6 +331,7 @@ def forget_batch(tx: Connection, player: Player, now: datetime) -> int:
     for query in (_SELECT_GUESSED_GAMES, _SELECT_OPENED_GAMES):
         game_ids = list(tx.execute(query, params).scalars())
         if len(game_ids) == FORGET_BATCH_SIZE:
+            known_secrets.remember(tx, mark, games.c.id.in_(game_ids) & (games.c.opened_by == player.id))
             _forget_games(tx, player, sorted(set(game_ids)), now)
             return FORGET_BATCH_SIZE
     for ids_query, *statements in _CLEANUP_STEPS:

@@ -8,14 +8,12 @@ from datetime import datetime
 from sqlalchemy import Connection, select, union
 
 from codemojex.play.lifecycle import votes
-from codemojex.play.outbox import cards, kinds, outbox
-from codemojex.play.outbox.new_notice import NewNotice
+from codemojex.play.outbox import cards
 from codemojex.play.outbox.outbox import Mint, NoticeRef
-from codemojex.play.rooms import members
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import schema
 from codemojex.store.predicates import IS_OPEN, is_still_open
-from codemojex.store.schema import drafts, games, guesses, hints, notices, rooms
+from codemojex.store.schema import drafts, games, guesses, hints, rooms
 
 
 def find_games(tx: Connection, player_id: int) -> list[int]:
@@ -34,43 +32,10 @@ def find_games(tx: Connection, player_id: int) -> list[int]:
 
 
 def redraw(
-    tx: Connection, game_ids: Collection[int], pseudonym_id: int, now: datetime, mint: Mint
+    tx: Connection, game_ids: Collection[int], pseudonym_id: int, now: datetime, mint: Mint, tz: str
 ) -> list[NoticeRef]:
-    """Redraw the cards and vote counts of these games, in which ``pseudonym_id`` has just replaced the player."""
-    edits = [
-        edit
-        for game_id, voter_ids in votes.voters_by_game(tx, game_ids).items()
-        if pseudonym_id in voter_ids
-        for edit in _vote_edits(tx, game_id, voter_ids, pseudonym_id)
-    ]
-    return cards.refresh_games(tx, mint, now, game_ids) + outbox.write_many(tx, mint, now, edits)
-
-
-def _vote_edits(tx: Connection, game_id: int, voter_ids: set[int], pseudonym_id: int) -> list[NewNotice]:
-    """Return the edits that reduce each message about the player's vote to the count of the remaining votes."""
-    room = tx.execute(
-        select(rooms.c.id, rooms.c.kind).join_from(rooms, games).where(games.c.id == game_id)
-    ).one()
-    member_ids = members.member_chat_ids(tx, room.id) if room.kind == RoomKind.LINK else None
-    guesser_ids = tx.scalars(select(guesses.c.player_id).where(guesses.c.game_id == game_id))
-    vote = votes.tally(voter_ids, votes.eligible_voters([*guesser_ids, *voter_ids], member_ids))
-
-    # A chat shows only the latest vote, because each vote replaces the message about the previous one.
-    query = select(*notices.c["chat_id", "thread_id", "player_id", "message_id"]).order_by(notices.c.id)
-    rows = tx.execute(query.where(notices.c.game_id == game_id, notices.c.kind == kinds.VOTE.name))
-    return [
-        kinds.VOTE.to(
-            shown.chat_id,
-            {
-                "votes": vote.votes,
-                "needed": vote.needed,
-                "game": game_id,
-                "voted": shown.chat_id in voter_ids,
-                "edits": shown.message_id,
-            },
-            thread_id=shown.thread_id,
-            game_id=game_id,
-        )
-        for shown in {row.chat_id: row for row in rows}.values()
-        if shown.player_id == pseudonym_id and shown.message_id is not None
-    ]
+    """Redraw the cards and recount the votes of these games, in which ``pseudonym_id`` has just replaced the player."""
+    refs = cards.refresh_games(tx, mint, now, game_ids)
+    for game_id in sorted(votes.voters_by_game(tx, game_ids)):
+        refs += votes.recount(tx, game_id, pseudonym_id, now, mint, tz)
+    return refs

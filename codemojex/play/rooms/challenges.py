@@ -18,6 +18,7 @@ from codemojex.game.refusals import CodeKnown, NoSuchChallenge
 from codemojex.game.secret import RandomSource
 from codemojex.play.people.players import Player, full_name
 from codemojex.play.rooms import games as games_
+from codemojex.play.rooms import known_secrets
 from codemojex.play.rooms.games import GameOptions, GameView, Limits
 from codemojex.play.rooms.members import CODE_ALPHABET, may_be_code
 from codemojex.play.rooms.rooms import Room, RoomKind
@@ -115,12 +116,13 @@ def challenge_code_of(tx: Connection, game_id: int) -> str | None:
 
 
 def accept(
-    tx: Connection, player: Player, room: Room, code: str, now: datetime, rng: RandomSource
+    tx: Connection, player: Player, room: Room, code: str, now: datetime, rng: RandomSource, mark: str
 ) -> Challenge:
     """Open a solo game without a time limit, with the secret of a challenge.
 
     Args:
         room: the player's private room.
+        mark: the player's keyed hash; see `known_secrets`.
 
     Raises:
         NoSuchChallenge: there is no challenge with this code.
@@ -137,7 +139,8 @@ def accept(
         or not _can_reopen(original_game)
     ):
         raise NoSuchChallenge(code)
-    if tx.execute(_SELECT_ALREADY_PLAYED, {"root": row.root_id, "player": player.id}).scalar_one():
+    has_played = tx.execute(_SELECT_ALREADY_PLAYED, {"root": row.root_id, "player": player.id}).scalar_one()
+    if has_played or known_secrets.is_known(tx, mark, row.root_id):
         raise CodeKnown
     options = GameOptions(
         original_game.level, original_game.mode, original_game.theme, fixed_secret=original_game.secret

@@ -144,7 +144,7 @@ def _forget_some(
     player = players.known_player(tx, player_id)
     if player is None or Deletion.of(player.id, player.created_at) not in deletions:
         return False  # another process was faster, and the player may even be back
-    if forget_batch(tx, player, now):
+    if forget_batch(tx, player, mark, now):
         return True
     forget(tx, player, mark, now, mint, tz)
     return False

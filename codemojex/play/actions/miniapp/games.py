@@ -142,7 +142,7 @@ def hint(ctx: Context, game_id: int, number: int, position: int | None = None) -
         raise NoHintsLeft(given_hints.MAX_HINTS)
     with context_for_seat(ctx, seat) as chat_ctx:
         # Storing the player locks their row, so a repeated request sees the hint that the first request took.
-        hint_count = len(given_hints.revealed_symbols(ctx.tx, game_id, chat_ctx.player_in(seat.game).id))
+        hint_count = len(given_hints.revealed_symbols(ctx.tx, game_id, chat_ctx.resume(seat.game).id))
         if not 1 <= number <= hint_count + 1:
             raise HintOutOfOrder
         if number > hint_count:

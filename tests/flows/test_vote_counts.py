@@ -1,0 +1,99 @@
+"""A vote to give up is counted again when a player leaves the game's room, returns to it or deletes their data."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+
+import pytest
+
+import emq
+from codemojex.play.lifecycle import votes
+from codemojex.play.rooms import members
+from tests.flows.steps import create_room
+
+NEAR = "🍌🍎🍇🍓🍒🍍"
+FORGET = "/privacy forget yes"
+
+
+async def start_race(game, *names):
+    """Return the room's code, then Ada and the other players, each of whom has guessed."""
+    code = await create_room(game, *names)
+    players = [await game.person(name) for name in ("Ada", *names)]
+    await players[0].says("/new 10")
+    for player in players:
+        await player.guesses(NEAR)
+    return code, *players
+
+
+def vote_shown(chat):
+    [text] = [
+        message.text for message in chat.messages if " of " in message.text and "give up" in message.text
+    ]
+    return text
+
+
+async def test_a_deletion_in_a_group_ends_the_game_if_the_other_votes_are_a_majority(game):
+    group = await game.group("Fruit", "Ada", "Bo")
+    await group.ada.says("/new", NEAR)
+    await group.bo.says(NEAR)
+    await group.ada.says("/giveup")
+
+    await group.bo.alone.says(FORGET)
+
+    assert not game.games[0].open
+    assert group.ada.saw(group.secret)
+
+
+@pytest.mark.parametrize("way", ["deletion", "/leave", "removal", "another room"])
+async def test_a_race_ends_if_the_votes_of_the_remaining_players_are_a_majority(game, way):
+    _, ada, bo = await start_race(game, "Bo")
+    await ada.says("/giveup")
+
+    if way == "removal":
+        await ada.says(f"/invite out {bo.id}")
+    elif way == "another room":
+        cy = await game.person("Cy")
+        await cy.says("/invite")
+        await bo.says(f"/join {cy.last.split('start=r_')[1][:6]}")
+    else:
+        await bo.says(FORGET if way == "deletion" else way)
+
+    assert not game.games[0].open
+    assert ada.saw(game.games[0].secret)
+
+
+@pytest.mark.parametrize("command", [FORGET, "/leave"])
+async def test_the_message_of_a_vote_shows_the_new_majority(game, command):
+    _, ada, _, _, di = await start_race(game, "Bo", "Cy", "Di")
+    await ada.says("/giveup")
+    assert "1 of 3" in vote_shown(ada.chat)
+
+    await di.says(command)
+
+    assert game.games[0].open
+    assert "1 of 2" in vote_shown(ada.chat)
+    assert "Ada" in vote_shown(ada.chat)
+
+
+async def test_the_vote_of_a_player_who_rejoins_counts_again(game):
+    code, ada, bo, _ = await start_race(game, "Bo", "Cy")
+    await bo.says("/giveup", "/leave")
+    assert "0 of 2" in vote_shown(ada.chat)
+    await ada.says("/giveup")
+    assert game.games[0].open
+
+    await bo.starts(f"r_{code}")
+
+    assert not game.games[0].open
+
+
+async def test_a_race_whose_time_is_up_is_not_given_up_by_a_departure(game):
+    _, ada, bo = await start_race(game, "Bo")
+    await ada.says("/giveup")
+    [played], later = game.games, game.clock() + timedelta(minutes=11)
+
+    def leave_late(tx):
+        members.remove_member(tx, bo.id, later)
+        return votes.recount(tx, played.id, bo.id, later, emq.mint, "UTC")
+
+    assert await game.app.store.transact(leave_late) == []
