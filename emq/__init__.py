@@ -19,7 +19,7 @@ If that module is ``letters``, ``emq work letters:app`` runs the job. Start with
 - Define tasks: `emq.App`, `emq.HeldJob`, `emq.SyncJob`
 - Control retries: `emq.Again`, `emq.Later`, `emq.Dead`, `emq.exponential`
 - Wait for a job, or cancel it: `emq.Died`, `emq.Cancelled`, `emq.Gone`, `emq.WrongState`
-- Handle errors: `emq.EmqError`, `emq.NotSent`, `emq.Uncertain`, `emq.ServerRefused`
+- Handle errors: `emq.EmqError`, `emq.NotSent`, `emq.Uncertain`, `emq.ServerRefused`, `emq.NotLanded`
 - Share workers fairly: `emq.group`
 - Find the age of a job: `emq.parse`
 
@@ -55,6 +55,7 @@ from .errors import (
     NoNode,
     NoServer,
     NotActive,
+    NotLanded,
     NotSent,
     ServerRefused,
     Stale,
@@ -96,6 +97,7 @@ if TYPE_CHECKING:
     from .app.app_task import AppTask
     from .app.application import App
     from .app.batch_task import BatchTask
+    from .app.buffer.blocks import Buffer, SyncBuffer
     from .app.handles import SyncTaskHandle, TaskHandle
     from .app.job import HeldJob
     from .app.lease import Lease
@@ -133,6 +135,7 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "NotSent",
     "Uncertain",
     "ServerRefused",
+    "NotLanded",
     "group",
     "parse",
     # Advanced
@@ -146,6 +149,7 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "BatchTask",
     "Backoff",
     "BrandedId",
+    "Buffer",
     "Child",
     "Claim",
     "Closed",
@@ -191,6 +195,7 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "Settlement",
     "Stale",
     "State",
+    "SyncBuffer",
     "SyncTaskHandle",
     "TaskHandle",
     "Throughput",
@@ -226,6 +231,7 @@ _LAZY_IMPORTS = {
     "App": "app.application",
     "AppTask": "app.app_task",
     "BatchTask": "app.batch_task",
+    "Buffer": "app.buffer.blocks",
     "Child": "queue.flows",
     "DeadLetter": "queue.views",
     "DeadLetters": "queue.dead_letters",
@@ -240,6 +246,7 @@ _LAZY_IMPORTS = {
     "Orphan": "queue.repair",
     "PreparedCall": "app.prepared",
     "State": "queue.views",
+    "SyncBuffer": "app.buffer.blocks",
     "SyncJob": "app.sync_job",
     "SyncTaskHandle": "app.handles",
     "TaskHandle": "app.handles",

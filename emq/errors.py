@@ -10,12 +10,13 @@ Enqueueing is idempotent, so after either one it is safe to send the same ids ag
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from .integration import hide_secrets
 
 if TYPE_CHECKING:
+    from .app.prepared import PreparedCall
     from .results import Refused, Settlement, Verdict
 
 
@@ -117,6 +118,42 @@ class Uncertain(EmqError):
             f"{cause}; {known_count} of {len(outcomes)} outcomes are known" if len(outcomes) > 1 else cause
         )
         super().__init__(f"{self.reason}. {_RETRY_ADVICE}" if outcomes and not reason else cause)
+
+
+class NotLanded(EmqError):
+    """A buffer has stopped, and some of its calls are not known to be on the server; see `emq.App.buffer`.
+
+    Once the cause is corrected, ``app.enqueue_many(error.calls)`` finishes the work. The calls keep their ids, so one
+    that has landed creates no second job while its id is remembered: until five minutes after it completes, by
+    default. If a task must never run twice, leave out its calls that are ``uncertain``.
+
+    Attributes:
+        calls: those calls, in the order in which they were added. A pickled copy of the error has none.
+        refused: the server's latest refusal of each of those calls that it has refused, by the call's id.
+        uncertain: the ids of those calls that may be on the server, for example because a reply was lost. The other
+            calls are certainly not there.
+    """
+
+    calls: Sequence[PreparedCall[Any]] = ()
+
+    def __init__(
+        self,
+        reason: str,
+        calls: Sequence[PreparedCall[Any]],
+        *,
+        refused: Mapping[str, Refused],
+        uncertain: frozenset[str],
+    ) -> None:
+        super().__init__(f"{len(calls):,} of the buffer's calls are not known to have landed: {reason}")
+        self.add_note("Once the cause is corrected, app.enqueue_many(error.calls) sends them.")
+        self.calls = calls
+        self.refused = refused
+        self.uncertain = uncertain
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Leave out the calls, because they refer to a connection, which cannot be pickled."""
+        attributes = {name: value for name, value in vars(self).items() if name != "calls"}
+        return _rebuild_error, (type(self), self.args, attributes)
 
 
 class ServerRefused(EmqError):

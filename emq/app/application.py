@@ -13,7 +13,7 @@ from zoneinfo import ZoneInfo
 from .. import sync
 from ..backoff import Backoff
 from ..connection.urls import parse_url
-from ..durations import Duration
+from ..durations import Duration, optional_ms
 from ..errors import EmqError, MalformedArgument
 from ..keys import Keyspace
 from ..outbox.store import AppOutbox
@@ -45,6 +45,7 @@ from .sync_job import SyncJob
 
 if TYPE_CHECKING:
     from .app_task import SyncAppTask
+    from .buffer.blocks import BufferBlock
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -191,6 +192,38 @@ class App:
         """Like `enqueue_many`, without blocking the event loop. The handles' methods are awaited too."""
         require_calls(self, batch := list(calls), "aenqueue_many")
         return await aenqueue_calls(batch) if batch else []
+
+    def buffer(self, *, timeout: Duration | None = 30) -> BufferBlock:
+        """Return a context manager that enqueues any number of calls, and resends them until they have landed.
+
+            with app.buffer() as buffer:
+                for row in rows:
+                    buffer.add(record.prepare(row))
+
+        ``with`` yields a `SyncBuffer`, and ``async with`` a `Buffer`. The calls may differ in task, queue and options,
+        and may be flows. A background thread sends them in order, in bursts of up to 1,000. It resends a burst after a
+        lost reply, and while the server is unreachable or full.
+
+        Like a file, the buffer confirms nothing before a flush. Leaving the block flushes it, even after an exception.
+        After Ctrl-C, a cancellation or the start of the interpreter's exit, it keeps sending for only a second, and
+        then logs how many calls remain. For calls that must survive a crash, use the outbox.
+
+        The buffer stops if a burst times out, or if the server refuses a call permanently. It then logs an error, and
+        every later ``add`` or ``flush``, and the end of the block, raise `emq.NotLanded`, with the remaining calls.
+
+        Args:
+            timeout: how long each burst may take, including its resends. ``None`` means no limit. If a call has a
+                single attempt and its reply was lost, the buffer stops rather than resend it after 30 seconds.
+
+        Raises:
+            MalformedArgument: the timeout is not a positive duration.
+        """
+        # These imports are deferred, because most producers use no buffer.
+        from .buffer.blocks import BufferBlock
+        from .buffer.pending import PendingCalls
+
+        timeout_ms = optional_ms(timeout, "timeout", allow_zero=False)
+        return BufferBlock(self, PendingCalls(self._producer, timeout_ms and timeout_ms / 1_000))
 
     @overload
     def task(

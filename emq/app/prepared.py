@@ -19,6 +19,7 @@ from ..queue.jobs import Queue
 from ..queue.lane_names import NO_LANE
 from ..queue.outgoing import Answers, Batch, Outgoing, batch_refusal, send_calls
 from ..queue.send_options import SendOptions
+from ..queue.validation import encode_payload
 from ..results import DUPLICATE, ENQUEUED, Refused
 from ..support.stamps import with_stamp
 from ..support.trace_context import with_trace
@@ -43,6 +44,7 @@ class PreparedCall(Generic[R]):
 
     _child_ids: Mapping[str, list[str]] = MappingProxyType({})
     _has_single_attempt_child = False
+    _children_bytes = 0
 
     def __init__(
         self,
@@ -92,7 +94,8 @@ class PreparedCall(Generic[R]):
         flow._child_ids = child_ids = {name: [*ids] for name, ids in self._child_ids.items()}
         for child in children:
             child_ids.setdefault(child._task.name, []).append(child.id)
-            flow._has_single_attempt_child |= child._has_single_attempt()
+            flow._has_single_attempt_child |= has_single_attempt(child)
+            flow._children_bytes += payload_bytes(child)
         return flow
 
     def enqueue(self) -> SyncTaskHandle[R]:
@@ -108,9 +111,6 @@ class PreparedCall(Generic[R]):
     async def aenqueue(self) -> TaskHandle[R]:
         """Like `enqueue`, without blocking the event loop."""
         return (await aenqueue_calls([self]))[0]
-
-    def _has_single_attempt(self) -> bool:
-        return self._has_single_attempt_child or self._task.attempts == 1
 
     def _outgoing(self) -> Outgoing:
         payload = self._payload
@@ -138,6 +138,43 @@ def require_calls(app: App, calls: Sequence[object], method: str) -> None:
             raise MalformedArgument(
                 f"{method} takes the calls of one app, and task {call._task.name} belongs to another"
             )
+
+
+def require_direct_call(app: App, call: PreparedCall[Any], taker: str) -> None:
+    """Raise ``MalformedArgument`` unless this is a prepared call of the app's tasks that has no transaction."""
+    require_calls(app, (call,), taker)
+    if call._transaction is not None:
+        raise MalformedArgument(
+            f"{taker} takes calls without a transaction, but this call of {call._task.name} has one; "
+            "write such calls to the outbox with app.enqueue_many"
+        )
+
+
+def task_name(call: PreparedCall[Any]) -> str:
+    """Return the name of a call's task."""
+    return call._task.name
+
+
+def has_single_attempt(call: PreparedCall[Any]) -> bool:
+    """Return whether a call, or any step of its flow, must not run twice."""
+    return call._has_single_attempt_child or call._task.attempts == 1
+
+
+def payload_bytes(call: PreparedCall[Any]) -> int:
+    """Return the size of a call's payload, including those of its flow's other steps."""
+    payload = call._payload
+    return (len(payload) if payload.isascii() else len(encode_payload(payload))) + call._children_bytes
+
+
+def as_batch(calls: Sequence[PreparedCall[Any]]) -> Batch:
+    """Return calls in the form in which they are sent."""
+    return Batch(
+        [call._queue_name for call in calls],
+        [call.id for call in calls],
+        [call._outgoing().payload if call._children else call._payload for call in calls],
+        [call._options for call in calls],
+        [call._children for call in calls],
+    )
 
 
 def enqueue_calls(calls: Sequence[PreparedCall[R]]) -> list[SyncTaskHandle[R]]:
@@ -171,14 +208,8 @@ def _outbox_of(calls: Sequence[PreparedCall[Any]]) -> AppOutbox | None:
 
 async def _send(any_queue: Queue, calls: Sequence[PreparedCall[Any]]) -> Answers:
     """Enqueue calls on the server of ``any_queue``. If a reply is lost, resend them once."""
-    batch = Batch(
-        [call._queue_name for call in calls],
-        [call.id for call in calls],
-        [call._outgoing().payload if call._children else call._payload for call in calls],
-        [call._options for call in calls],
-        [call._children for call in calls],
-    )
-    return await send_calls(any_queue.conn, batch, lambda: any(call._has_single_attempt() for call in calls))
+    batch = as_batch(calls)
+    return await send_calls(any_queue.conn, batch, lambda: any(map(has_single_attempt, calls)))
 
 
 def _handles(

@@ -30,6 +30,7 @@ from .direct import INTERRUPTED_MESSAGE, DirectConnector
 T = TypeVar("T")
 
 CLOSED_MESSAGE = "this producer is closed; make another one"
+OWN_THREAD_MESSAGE = "a blocking call inside queue.call() would wait for itself; await its async form instead"
 
 
 _get_ident: Callable[[], int] = greenlets.get_original("_thread", "get_ident")
@@ -113,7 +114,7 @@ class LoopThread:
 
     Attributes:
         before_close: coroutine functions that are awaited when the thread closes, before the running calls are
-            cancelled. Each must end quickly, and must not raise.
+            cancelled. Each must end quickly, and must not raise. It may remove itself from the list.
     """
 
     def __init__(self, connect: Callable[[], Coroutine[Any, Any, Connector]]) -> None:
@@ -168,6 +169,11 @@ class LoopThread:
         """
         return None if greenlets.is_patched() or _get_ident() == self._ident else self._direct
 
+    @property
+    def is_current(self) -> bool:
+        """Whether the caller is running in this thread, and therefore must not block until the thread has done work."""
+        return _get_ident() == self._ident
+
     def run(self, work: Coroutine[Any, Any, T]) -> T:
         """Run ``work`` and return its result. If the caller is interrupted, ``work`` is cancelled.
 
@@ -175,11 +181,9 @@ class LoopThread:
             Closed: the thread was closed before the call.
             Uncertain: the thread was closed during the call.
         """
-        if _get_ident() == self._ident:
+        if self.is_current:
             work.close()
-            raise EmqError(
-                "a blocking call inside queue.call() would wait for itself; await its async form instead"
-            )
+            raise EmqError(OWN_THREAD_MESSAGE)
         done_signal = greenlets.new_signal()
         call = _Call(work, done_signal.set)
         try:
@@ -277,7 +281,7 @@ class LoopThread:
 
     async def _serve(self) -> None:
         await self._close_requested.wait()
-        for finish in self.before_close:
+        for finish in self.before_close.copy():
             await finish(self)
         if self._direct is not None:
             self._direct.close()

@@ -177,6 +177,7 @@ ADVICE = {
     "emq.repeats.restored": (
         "Check the server's persistence. Enqueue lost jobs again, and reapply pauses and lane settings."
     ),
+    "emq.buffer.not_landed": "Correct the cause, and enqueue again whatever was added after the last flush.",
     "emq.server.eviction_enabled": "Change the policy, and move any cache to another server.",
     "emq.server.unavailable": "Restore the queue server. It is logged once per outage or refused step.",
     "emq.server.unsupported": "Upgrade or reconfigure the server as the message says.",
