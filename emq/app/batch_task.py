@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeAlias, TypeVar, ov
 from ..durations import Duration, to_ms
 from ..errors import MalformedArgument, MalformedQueue
 from ..keys import require_queue_name
+from ..results import Again, Dead, Later
 from ..support.digits import short_repr
 from .app_task import AppTask
 from .batch_signature import BatchSignature
@@ -86,7 +87,8 @@ class BatchTask(AppTask[..., [T], R], Generic[T, R, F]):
         self.middleware: list[BatchMiddleware] | None = None if middleware is None else [*middleware]
         for layer in self.middleware or ():
             require_app_middleware(layer)
-        self.queue_name = self.options.queue = _own_queue(self.name, queue)
+        self.options.queue = _own_queue(self.name, queue)
+        self.queue_name: str = self.options.queue
         self._signature = BatchSignature(self.function, self.name)
 
     @property
@@ -127,8 +129,9 @@ def require_own_queue(task: AppTask[..., ..., Any], others: Iterable[AppTask[...
             )
 
 
-# The forms of a batch task's function, and of what it returns.
-Answers: TypeAlias = Sequence[R | BaseException] | None
+# The forms of a batch task's function, and of what it returns. pyright keeps a class of exceptions out of `R` only if
+# it is named here.
+Answers: TypeAlias = Sequence[R | Again | Later | Dead | Exception | BaseException] | None
 Short: TypeAlias = Callable[[list[T]], R]
 Long: TypeAlias = Callable[[list[SyncJob], list[T]], R]
 AsyncLong: TypeAlias = Callable[[list[HeldJob], list[T]], Awaitable[R]]

@@ -33,7 +33,7 @@ SILENT_AFTER_MS = 45_000
 """A worker that has missed three heartbeats is presumed dead."""
 
 NO_TASK = ""
-"""The name under which raw payloads and the jobs of batch handlers are counted."""
+"""The name under which raw payloads and the jobs of raw batch handlers are counted."""
 
 OTHER_TASKS = "(other)"
 """The name under which tasks are counted once there are 1,000 names."""

@@ -18,7 +18,7 @@ from ..results import Claim
 from ..support.digits import short_repr
 
 Middleware: TypeAlias = Callable[[Any, Callable[[Any], Awaitable[object]]], Awaitable[object]]
-"""An ``async (job, call_next)`` function that wraps a handler. With a batch handler, it receives the list of jobs."""
+"""An ``async (job, call_next)`` function that wraps a handler. With batches, it receives the list of jobs."""
 
 LEASE_MS = 30_000
 BEAT_MS = 1_000
@@ -55,7 +55,7 @@ class WorkerOptions:
         batch: the maximum number of jobs per call of a batch handler. It also limits each claim, unless the worker is
             prefetching.
         concurrency: the maximum number of concurrent handler calls. Each call has a thread available for
-            ``asyncio.to_thread``. The default is 16, or 1 for a batch handler.
+            ``asyncio.to_thread``. The default is 16, or 1 for a batch handler. It can only lower a batch task's own.
         beat_ms: the approximate interval at which the worker reaps expired leases and polls for jobs in case it missed
             a wake-up.
         max_attempts: a job is dead-lettered after this many attempts. Pass a number, or a function that takes the claim
@@ -70,9 +70,9 @@ class WorkerOptions:
         timeout_ms: a handler call that takes longer than this is cancelled and counts as a failed attempt. Pass a
             duration, or a function that takes the claim and returns one; ``None`` means no limit. A batch uses the
             longest timeout among its jobs.
-        middleware: ``async (job, call_next)`` functions that wrap the handler, outermost first. With a batch handler,
-            they receive the list of jobs. Their return value becomes the outcome, and the time they take counts toward
-            the timeout.
+        middleware: ``async (job, call_next)`` functions that wrap the handler, outermost first. With a batch handler
+            or task, they receive the list of jobs. Their return value becomes the outcome, and the time they take
+            counts toward the timeout.
         lifespan: a function without arguments that returns an async context manager. The worker enters the context
             before the first claim and exits it after the last job. Handlers can read the yielded value as
             ``job.state``.

@@ -35,6 +35,7 @@ BREAKS: list[Break] = [
     Break(EMQ, "If an `EmqBackend` has no `OUTBOX` option"),
     Break(EMQ, "If a GET view on SQLite with `ATOMIC_REQUESTS`"),
     Break(EMQ, "If a test under `manage.py test` must reach the configured server"),
+    Break(EMQ, "If a raw batch handler raises to fail or postpone its whole batch"),
     Break(EMQ, "If a task's program reads the worker's standard input"),
     Break(EMQ, "If `@app.task` decorates a method or a class method"),
     Break(EMQ, "If an argument has more than 200 levels"),
