@@ -196,6 +196,11 @@ def is_read_only(error: DBAPIError) -> bool:
     return getattr(error.orig, "sqlstate", None) == "25006"
 
 
+def may_be_concurrent_deletion(error: DBAPIError) -> bool:
+    """Return whether PostgreSQL reported a foreign key violation. On SQLite, no two writers can cause one together."""
+    return getattr(error.orig, "sqlstate", None) == "23503"
+
+
 def may_only_read(error: BaseException | None) -> bool:
     """Return whether a write failed because the account, the file or the server that the URL names is read-only."""
     if not isinstance(error, DBAPIError) or primary_error_of(error):

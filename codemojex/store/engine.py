@@ -36,6 +36,7 @@ from codemojex.store.driver_errors import (
     is_out_of_file_descriptors,
     is_read_only,
     is_standby_wait,
+    may_be_concurrent_deletion,
 )
 from codemojex.store.errors import (
     MalformedDatabaseUrl,
@@ -71,6 +72,9 @@ _MAX_BACKOFF_S = 0.5
 # How many lock timeouts a transaction tolerates before it gives up. Together, the waits last longer than the idle
 # timeout after which PostgreSQL releases a stalled process's locks; see `postgres`.
 _MAX_LOCK_TIMEOUTS = 3
+# If one transaction deletes a row while another adds a reference to it, the later one violates a foreign key. Its next
+# attempt sees the other's change. A violation that keeps recurring is a bug, and must not be reported as an outage.
+_MAX_FOREIGN_KEY_ATTEMPTS = 5
 
 
 DEFAULT_POOL_SIZE = 8
@@ -201,7 +205,7 @@ class Store:
 
         Args:
             fn: must have no effects outside the database, because it is run again after a conflict (a deadlock, a
-                serialization failure, a locked file or `TryAgain`).
+                serialization failure, a concurrent deletion, a locked file or `TryAgain`).
             attempts: the maximum number of attempts.
             long: the transaction reads many rows. On PostgreSQL it gets a much longer timeout; on SQLite it runs in a
                 thread, so that it does not block the event loop.
@@ -258,7 +262,7 @@ class Store:
             self._log.closed()
 
     async def _run_with_retries(self, fn: Work[T], attempts: int, mode: _Mode) -> T:
-        retry, lock_timeouts = Retry(_MIN_BACKOFF_S, _MAX_BACKOFF_S), 0
+        retry, lock_timeouts, violations = Retry(_MIN_BACKOFF_S, _MAX_BACKOFF_S), 0, 0
         lock = self._write_lock if mode.writes else None
         timeout_s = postgres.LONG_RESPONSE_TIMEOUT_S if mode.long else None
         for attempts_left in reversed(range(attempts)):
@@ -278,6 +282,12 @@ class Store:
                 if not attempts_left or lock_timeouts == _MAX_LOCK_TIMEOUTS:
                     self.counts.down += 1
                     raise self._final_error(conflict) from conflict
+            except DBAPIError as error:
+                violations += 1
+                is_last = not attempts_left or violations == _MAX_FOREIGN_KEY_ATTEMPTS
+                if is_last or not may_be_concurrent_deletion(error):
+                    raise
+                self.counts.repeated += 1
             await retry.pause()
         raise AssertionError("unreachable")
 
