@@ -70,6 +70,9 @@ class Scrubber:
                 with outages:
                     await self.scrub()
             await sleep_unless_stopped(self._wakeup, self._due_at - time.monotonic())
+        if self._needs_rebuild:  # there may be no next start, least of all after a deletion in `play`
+            with outages:
+                await self._scrub_database()
 
     def stop(self) -> None:
         """Make `run` return."""
@@ -82,13 +85,16 @@ class Scrubber:
         Raises:
             StoreDown, EmqError: the database or the embedded queue server is unavailable.
         """
-        rebuild, self._needs_rebuild = self._needs_rebuild, False
-        rebuild |= await unregistered.erase_forgotten(self._store)
-        await self._store.erase_remnants(rebuild=rebuild)
+        await self._scrub_database()
         if self._embedded_queue is not None:
             # The server refuses while a rewrite is running, and fakeredis has no file.
             with contextlib.suppress(emq.ServerRefused):
                 await self._embedded_queue.command("BGREWRITEAOF")
+
+    async def _scrub_database(self) -> None:
+        rebuild, self._needs_rebuild = self._needs_rebuild, False
+        rebuild |= await unregistered.erase_forgotten(self._store)
+        await self._store.erase_remnants(rebuild=rebuild)
 
     async def _end_pauses(self) -> None:
         for player_id in sorted(self._ids_to_resume):

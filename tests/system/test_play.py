@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import fcntl
 import os
 import pty
+import sqlite3
 import stat
 import subprocess
 import sys
@@ -251,3 +253,20 @@ def test_second_play_in_the_same_folder_is_refused(short_folder):
     assert run.returncode == 1
     assert run.stderr.count("\n") == 1
     assert "--ephemeral" in run.stderr
+
+
+def test_a_deletion_leaves_no_trace_in_the_database(short_folder):
+    trace = "Pacific/Kiritimati"  # the terminal's player has no distinctive name
+    first = run_codemojex(*CLASSIC, home=short_folder, stdin=f"/new\n/daily zone {trace}\n")
+    assert first.returncode == 0, first.stderr
+    [database] = short_folder.rglob("*.sqlite3")
+    assert trace.encode() in database.read_bytes()
+
+    # While another connection is open, SQLite keeps its log after the game has exited.
+    with contextlib.closing(sqlite3.connect(database)) as connection:
+        connection.execute("SELECT * FROM players").fetchall()
+        second = run_codemojex(*CLASSIC, home=short_folder, stdin="/board\n/privacy forget yes\n")
+        assert has_message(second.stdout, "privacy-forgotten"), second
+
+        files = database.parent.glob(f"{database.name}*")
+        assert [file.name for file in files if trace.encode() in file.read_bytes()] == []
