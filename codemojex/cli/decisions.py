@@ -20,18 +20,25 @@ from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
 from codemojex.store.urls import database_url
 from codemojex.upkeep.decisions import file
-from codemojex.upkeep.decisions.merge import Merged, merge
+from codemojex.upkeep.decisions.merge import add, merge
 
 
-def merge_now(others: Set[Decision] = frozenset()) -> Counter[str]:
-    """Merge the database with its file and ``others``, and return the changes. Only warn if the file is unusable."""
+def save_now(new: Set[Decision]) -> None:
+    """Add the decisions that a command has just recorded to the bot's file. Only warn if the file is unusable."""
     settings = read_admin_settings()
 
-    async def run(store: Store, now: datetime) -> Merged:
+    async def run(store: Store, now: datetime) -> str | None:
         bot_id = await store.read(deployment.known_owner) or settings.bot_id
-        return await merge(store, settings, bot_id, now, others=others)
+        return None if bot_id is None else await add(store, settings, bot_id, now, new)
 
-    changes, problem = with_store(run)
+    if problem := with_store(run):
+        _warn(problem)
+
+
+def _merge_now(bot_id: int | None, others: Set[Decision]) -> Counter[str]:
+    """Merge the database with its file and ``others``, and return the changes. Only warn if the file is unusable."""
+    settings = read_admin_settings()
+    changes, problem = with_store(lambda store, now: merge(store, settings, bot_id, now, others=others))
     if problem:
         _warn(problem)
     return changes
@@ -71,7 +78,7 @@ class RestoredDecisions:
         """Apply the decisions, unless the schema is too old. Return what the command's result must say."""
         bot_id, _ = _read_database(self._settings)
         known, lines = self._collect(bot_id), []
-        if not needs_upgrade and (changes := merge_now(known)).total():
+        if not needs_upgrade and (changes := _merge_now(bot_id, known)).total():
             counts = ", ".join(f"{change}: {count:,}" for change, count in changes.items() if count)
             lines.append(f"Then repeated the later deletions and bans (players {counts}).")
         if bot_id is not None and not (beside := file.file_in(self._backup.parent, bot_id)).is_file():
@@ -115,10 +122,9 @@ def _read(path: Path) -> set[Decision]:
 
 def _append(path: Path, known: set[Decision], *, create_folder: bool = False) -> bool:
     try:
-        if create_folder and not path.parent.exists():
-            path.parent.mkdir(mode=0o700, parents=True)
-            file.give_to_parent_owner(path.parent)
-        file.append(path, known)
+        if create_folder:
+            file.make_folder(path)
+        file.append(path, known - file.read(path))
     except OSError as error:
         _warn(f"Cannot write {path}: {error.strerror}.")
         return False

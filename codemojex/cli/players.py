@@ -135,26 +135,27 @@ def export(
 @app.command()
 def forget(name: Name, yes: Yes = False, as_json: Json = False) -> None:
     """Ask the bot to delete a player's data and notify them, as `/privacy forget` does."""
-    from codemojex.cli.decisions import merge_now
+    from codemojex.cli.decisions import save_now
+    from codemojex.play.people.decisions import Deletion
     from codemojex.play.people.players import known_player
     from codemojex.play.privacy.requests import PrivacyRequest, RequestKind, ask
     from codemojex.texts import texts_in
 
     player = player_id(name)
 
-    def record_request(tx: Connection, now: datetime) -> bool:
+    def record_request(tx: Connection, now: datetime) -> Deletion | None:
         stored_player = known_player(tx, player)
         if stored_player is None:
-            return False
+            return None
         ask(tx, PrivacyRequest(player, RequestKind.FORGET, texts_in(stored_player.language).forgotten()), now)
-        return True
+        return Deletion.of(player, stored_player.created_at)
 
     if not yes:
         read_admin_settings()  # any warning about the database must precede the confirmation prompt
         typer.confirm(f"Permanently delete all data of player {player}?", abort=True, err=as_json)
-    if not transact(record_request):
+    if (deletion := transact(record_request)) is None:
         raise CommandError(f"There is no player {player}.")
-    merge_now()
+    save_now({deletion})
     message = f"The bot will delete the data of player {player} within seconds, or at its next start."
     show_result(as_json, message, player=player, requested=True)
 
@@ -162,8 +163,8 @@ def forget(name: Name, yes: Yes = False, as_json: Json = False) -> None:
 @app.command()
 def ban(name: Name, as_json: Json = False) -> None:
     """Ban a player and hide them from leaderboards. They are notified once."""
-    from codemojex.cli.decisions import merge_now
-    from codemojex.play.people import access, players
+    from codemojex.cli.decisions import save_now
+    from codemojex.play.people import access, decisions, players
     from codemojex.play.people.pseudonyms import mark_of
 
     player = player_id(name)
@@ -171,7 +172,7 @@ def ban(name: Name, as_json: Json = False) -> None:
     is_new_ban, is_known_player = transact(
         lambda tx, now: (access.ban(tx, player, mark, now), players.is_known(tx, player))
     )
-    merge_now()
+    save_now(read(lambda tx, _: decisions.load_bans(tx, player)))
     message = f"Banned player {player}." if is_new_ban else f"Player {player} is already banned."
     show_result(as_json, message, player=player, banned=True, changed=is_new_ban)
     if not is_known_player:
@@ -185,15 +186,15 @@ def ban(name: Name, as_json: Json = False) -> None:
 @app.command()
 def unban(name: Name, as_json: Json = False) -> None:
     """Lift a ban and restore the player to leaderboards."""
-    from codemojex.cli.decisions import merge_now
-    from codemojex.play.people import access
+    from codemojex.cli.decisions import save_now
+    from codemojex.play.people import access, decisions
     from codemojex.play.people.pseudonyms import mark_of
 
     player = player_id(name)
     mark = mark_of(player, read_admin_settings().token().encode())
     if not transact(lambda tx, _: access.unban(tx, player, mark)):
         raise CommandError(f"Player {player} is not banned.")
-    merge_now()
+    save_now(read(lambda tx, _: decisions.load_bans(tx, player)))
     show_result(as_json, f"Unbanned player {player}.", player=player, banned=False, changed=True)
 
 

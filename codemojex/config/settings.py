@@ -296,6 +296,7 @@ class Settings(BaseSettings):
         return (init_settings,)
 
     _proxy_variables: dict[str, str] = PrivateAttr(default_factory=dict)
+    _shared_home: Path | None = PrivateAttr(default=None)  # see `in_subfolder`
 
     telegram_token: Annotated[SecretStr | None, AfterValidator(_check_token)] = None
     telegram_api_url: Annotated[
@@ -431,7 +432,13 @@ class Settings(BaseSettings):
     @property
     def default_backup_folder(self) -> Path:
         """The folder of the daily backups if BACKUP_DIR is unset."""
-        return self.home.absolute() / "backups"
+        return (self._shared_home or self.home).absolute() / "backups"
+
+    def in_subfolder(self, folder: Path) -> Settings:
+        """Return a copy whose ``home`` is ``folder``. The database and the backups stay where they are."""
+        moved = self.model_copy(update={"codemojex_home": folder, "database_url": self.store_url})
+        moved._shared_home = self._shared_home or self.home
+        return moved
 
     @property
     def webhook_address(self) -> tuple[str, int]:

@@ -35,7 +35,8 @@ class Monitor:
 
     def __init__(self, parts: Parts, alerter: Alerter | None) -> None:
         parts.checks = target = parts.target()
-        target.bot_findings = BotFindings(parts.store, parts.bot.entry if parts.bot else None, parts.miniapp)
+        entry = parts.bot.entry if parts.bot else None
+        target.bot_findings = BotFindings(parts.store, entry, parts.miniapp, parts.decision_keeper)
         if parts.bot is not None:
             from codemojex.monitoring.checks.public import PublicChecks  # loads the HTTP client
 

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from codemojex.outbound.callback_answers import CallbackAnswers
     from codemojex.outbound.notifier import Notifier
     from codemojex.outbound.wakeups import NoticeIntake
+    from codemojex.upkeep.decisions.keeper import DecisionKeeper
     from codemojex.upkeep.memberships import MembershipRenewer
     from codemojex.upkeep.outage_notices import OutageNotifier
 
@@ -70,7 +71,7 @@ class Parts:
         notify_queue, coach_queue: the names of the other queues.
         clock: the clock used for timestamps in the database.
         folders: the local data folders of the ``database`` and the ``queue``, if they are embedded.
-        bot, miniapp, outbound, worker, coach: each is None if the process does not run that component.
+        bot, miniapp, outbound, worker, coach, decision_keeper: each is None if the process does not run that component.
         checks, findings: what the monitor examines, and its latest findings for the metrics.
         restarts: how often each part has been restarted after a crash.
     """
@@ -89,6 +90,7 @@ class Parts:
     worker: ScoreWorker | None = None
     coach: CoachWorker | None = None
     sweeper: Sweeper | None = None
+    decision_keeper: DecisionKeeper | None = None
     checks: Target | None = None
     findings: Sequence[Finding] = ()
     restarts: Mapping[str, int] = field(default_factory=dict)

@@ -36,6 +36,8 @@ from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.wakeups import NoticeIntake
 from codemojex.play.actions.runner import Runner
 from codemojex.play.context import AfterCommit, Rules
+from codemojex.play.people.decisions import Deletion
+from codemojex.play.people.players import Player
 from codemojex.process.connections import make_bot
 from codemojex.process.inspector import inspect_in_child
 from codemojex.process.supervisor import Part
@@ -89,14 +91,16 @@ async def open_telegram_parts(
     keeper = DecisionKeeper(app.store, settings, telegram.id, app.clock)
     scrubber = Scrubber(app.store, app.guess_lanes, app.queue if settings.redis_url is None else None)
 
-    def on_deletion(player_id: int) -> None:
-        keeper.wake()
-        scrubber.note_deletion(player_id)
+    def on_deletion(player: Player) -> None:
+        keeper.note(Deletion.of(player.id, player.created_at))
+        scrubber.note_deletion(player.id)
 
     runner, parts = _bot_parts(app, telegram, await _open_source(stack, settings), on_deletion)
     if not app.overrides.simulated:
         await keeper.prepare()
-        parts += [Part("decisions", keeper.run, keeper.stop), Part("scrubber", scrubber.run, scrubber.stop)]
+        app.watched.decision_keeper = keeper
+        parts.append(Part("decisions", keeper.run, keeper.stop))
+    parts.append(Part("scrubber", scrubber.run, scrubber.stop))
     if settings.miniapp_url is not None:
         from codemojex.process.miniapp import open_miniapp
 
@@ -148,7 +152,7 @@ def _outbound_parts(app: App, bot: Bot) -> list[Part]:
 
 
 def _bot_parts(
-    app: App, bot: Bot, source: UpdateSource | None, on_deletion: Callable[[int], None]
+    app: App, bot: Bot, source: UpdateSource | None, on_deletion: Callable[[Player], None]
 ) -> tuple[Runner, list[Part]]:
     """Return the process's runner and the parts of the bot. If ``source`` is None, the bot uses a webhook."""
     settings, notifier = app.settings, app.notifier

@@ -129,10 +129,7 @@ async def with_own_folder(settings: Settings, *, webhook: bool = False, create: 
         folder = data_folder.reserve(settings.make_home(), claimant)
     else:
         folder = data_folder.locate(settings.home, claimant) or settings.home
-    if folder == settings.home:
-        return settings
-    pinned = {"database_url": settings.store_url, "backup_dir": settings.backup_folder or "off"}
-    return settings.model_copy(update={"codemojex_home": folder, **pinned})
+    return settings if folder == settings.home else settings.in_subfolder(folder)
 
 
 async def check_queues(settings: Settings, claimant: Claimant, names: Collection[str] | None = None) -> None:

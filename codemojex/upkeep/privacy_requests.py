@@ -22,6 +22,7 @@ from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.outbox import kinds, outbox
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.people import players
+from codemojex.play.people.players import Player
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.export import export
 from codemojex.play.privacy.forget import forget, forget_batch
@@ -51,7 +52,7 @@ class PrivacyWorker:
         announce: tells the notifier that the given notices are ready to send.
         mark: computes the keyed hash that identifies a forgotten player; see `pseudonyms`.
         tz: DAILY_TZ.
-        on_deletion: receives the player's id when a deletion begins, and again when it is complete. It must not block.
+        on_deletion: receives the player when a deletion begins, and again when it is complete. It must not block.
     """
 
     def __init__(
@@ -61,7 +62,7 @@ class PrivacyWorker:
         mark: Callable[[int], str],
         tz: str,
         clock: Callable[[], datetime] = machine_time,
-        on_deletion: Callable[[int], None] = lambda _: None,
+        on_deletion: Callable[[Player], None] = lambda _: None,
     ) -> None:
         self._store = store
         self._announce = announce
@@ -158,8 +159,11 @@ class PrivacyWorker:
     async def _forget(self, request: PrivacyRequest) -> None:
         """Delete the next page of a player's data, or finish the deletion if little remains."""
         now = self._clock()
+        account = await self._store.read(partial(players.known_player, player_id=request.player_id))
+        if account is None:  # another process has finished the deletion
+            return
         if not request.rows:
-            self._on_deletion(request.player_id)
+            self._on_deletion(account)
 
         def delete_page(tx: Connection) -> list[NoticeRef]:
             player = players.known_player(tx, request.player_id)
@@ -176,7 +180,7 @@ class PrivacyWorker:
 
         if notices := await self._throttle(self._store.transact(delete_page)):  # only the last page has any
             self._announce(notices)
-            self._on_deletion(request.player_id)
+            self._on_deletion(account)
 
     async def _throttle(self, work: Awaitable[Any]) -> Any:
         """Await ``work``, then pause for a multiple of the time that it took."""

@@ -1,4 +1,4 @@
-"""Judge what only a running bot sees: the Mini App's requests, and the losses of its webhook.
+"""Judge what only a running bot sees: the Mini App's requests, the losses of its webhook, and its file of decisions.
 
 While it finds a problem, the bot keeps a copy in the database, so that the other processes and `doctor` report it too.
 It does the same for the checks of its public addresses, which the console does not run.
@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from codemojex.bot.polling import Poller
     from codemojex.bot.webhook import Webhook
     from codemojex.miniapp.server import MiniAppServer
+    from codemojex.upkeep.decisions.keeper import DecisionKeeper
 
 PUBLIC_CHECKS = ("webhook", "mini app", "certificate")
 RIVAL_FIX = "stop the other program, or give it a bot of its own; if you cannot find it, revoke the token in @BotFather"
@@ -45,13 +46,20 @@ class BotFindings:
     """Publishes the problems that this process sees.
 
     Args:
-        entry, miniapp: None if the process does not run that component.
+        entry, miniapp, keeper: None if the process does not run that component.
     """
 
-    def __init__(self, store: Store, entry: Poller | Webhook | None, miniapp: MiniAppServer | None) -> None:
+    def __init__(
+        self,
+        store: Store,
+        entry: Poller | Webhook | None,
+        miniapp: MiniAppServer | None,
+        keeper: DecisionKeeper | None = None,
+    ) -> None:
         self._store = store
         self._entry = entry
         self._miniapp = miniapp
+        self._keeper = keeper
         self._loss_count = 0
         self._loss_times: deque[datetime] = deque(maxlen=_MIN_LOSSES)
         self._published: dict[str, str] = {}
@@ -63,7 +71,9 @@ class BotFindings:
             StoreError: the database is unavailable.
         """
         public = (each for each in findings if each.what in PUBLIC_CHECKS and each.is_problem)
-        problems = filter(None, (self._judge_app(now), self._judge_webhook(now), *public))
+        problems = filter(
+            None, (self._judge_app(now), self._judge_webhook(now), self._judge_keeper(), *public)
+        )
         copies = {each.what: json.dumps([now.isoformat(), each.seen, each.cure]) for each in problems}
 
         def write(tx: Connection) -> None:
@@ -85,6 +95,15 @@ class BotFindings:
         worst = max(shortfalls, key=lambda shortfall: shortfall.unserved, default=None)
         return shortfall_finding(FAILED_APP_REQUESTS, worst) if worst else None
 
+    def _judge_keeper(self) -> Finding | None:
+        if self._keeper is None or self._keeper.problem is None:
+            return None
+        detail = f"a restore could undo deletions and bans. {self._keeper.problem}"
+        fix = (
+            "let the bot's user write that file, and check its disk; the bot tries again within five minutes"
+        )
+        return Finding("backups", Level.FAILED, detail, fix)
+
     def _judge_webhook(self, now: datetime) -> Finding | None:
         if self._entry is None:
             return None
@@ -102,7 +121,7 @@ class BotFindings:
 
 
 def read(
-    tx: Connection, now: datetime, names: Iterable[str] = (DIVERTED_UPDATES, FAILED_APP_REQUESTS)
+    tx: Connection, now: datetime, names: Iterable[str] = (DIVERTED_UPDATES, FAILED_APP_REQUESTS, "backups")
 ) -> dict[str, Finding]:
     """Return the problems that any running bot has published, by name."""
     findings = {}

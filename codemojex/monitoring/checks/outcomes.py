@@ -72,6 +72,7 @@ async def check_outcomes(store: Store, lanes: GuessLanes | None, now: datetime) 
         report(UNSCORED_GUESSES, unscored),
         report(MISSING_REPLIES, judge(outcomes.replies)),
         reported.get(FAILED_APP_REQUESTS) or shortfall_finding(FAILED_APP_REQUESTS, None),
+        *filter(None, [reported.get("backups")]),  # another source reports this check while it passes
     ]
 
 

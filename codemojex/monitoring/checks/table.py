@@ -69,6 +69,9 @@ _SHARED = Difference(READY, "taking one process out of service would not fix it"
 _SERVER = Difference(METRICS, "other metrics cover it, so an idle bot without alerts need not ask")
 _STOPPED = Difference(PREFLIGHT, "the bot is not expected to be running")
 _WORK = Difference(PREFLIGHT | DEPLOY, "a deployment may be the fix, so this must not block one")
+_UNWRITABLE = Difference(
+    PREFLIGHT | DEPLOY, "a deployment may let the bot write its file of deletions and bans", [src.BACKUPS]
+)
 _PUBLIC = Difference(CONSOLE, "a page must not send requests, so it shows the bot's result", [src.PUBLISHED])
 _PAUSE = Difference(
     DEPLOY | DOCTOR, "a pause delays work on purpose, and must not fail a script", is_note=True
@@ -118,7 +121,9 @@ CHECKS: dict[str, Check] = {
     "pause": Check([src.QUEUE], [_LISTED], readiness=("queue", "paused")),
     "integrity": Check([src.DATA], [_SHARED, _SERVER]),
     "audit": Check([src.DATA], [_SHARED, _SERVER]),
-    "backups": Check([src.BACKUPS], [_SHARED], [*_DATA, "backup disk", "integrity"]),
+    "backups": Check(
+        [src.BACKUPS, src.OUTCOMES], [_SHARED, _UNWRITABLE], [*_DATA, "backup disk", "integrity"]
+    ),
     # A bot stalls when Telegram cannot reach its webhook, and the webhook check fails when a bot cannot listen.
     "webhook": Check([src.WEBHOOK], [_SHARED, _PUBLIC], [*_DATA, "bot"]),
     "mini app": Check([src.MINIAPP], [_SHARED, _PUBLIC, _DEEPER]),

@@ -9,18 +9,18 @@ stored id without its mark is a ban that has been lifted.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 from typing import NamedTuple
 
-from sqlalchemy import Connection, delete, select, update
+from sqlalchemy import Connection, bindparam, delete, select, update
 
 from codemojex.play.people import decisions
 from codemojex.play.people.decisions import Ban, Decision
 from codemojex.store.deployment import maintenance_at
 from codemojex.store.schema import bans, contest_wins, contestants, entrants, players
-from codemojex.store.statements import upsert
+from codemojex.store.statements import in_list, upsert
 
 _LINKED_MARK_LENGTH = 32  # this much of a mark fits in a row beside any id
 
@@ -72,36 +72,36 @@ def ban(tx: Connection, player_id: int, mark: str, now: datetime) -> bool:
 
     The ban survives the deletion of their data, a new bot token and a restore.
     """
-    banned_at = _banned_at(tx, player_id, mark)
-    _store_ban(tx, player_id, mark, banned_at or now)
-    return banned_at is None
+    return _ban_all(tx, {player_id: mark}, {player_id: now}) > 0
 
 
 def keep_ban(tx: Connection, player_id: int, mark: str) -> None:
     """Add a player's id to their ban, if they have one. Call this before their row is deleted."""
-    is_marked = tx.scalar(select(bans.c.mark).where(bans.c.mark == mark)) is not None
-    banned_at = _banned_at(tx, player_id, mark) if is_marked else _flagged_at(tx, player_id)
-    if banned_at is not None:
-        _store_ban(tx, player_id, mark, banned_at)
+    marked_at = tx.scalar(select(bans.c.banned_at).where(bans.c.mark == mark))
+    if (banned_at := marked_at or _flagged_at(tx, [player_id]).get(player_id)) is not None:
+        ban(tx, player_id, mark, banned_at)
 
 
 def unban(tx: Connection, player_id: int, mark: str) -> bool:
     """Lift a ban. Return False if there was none."""
-    stored, flagged_at = stored_bans(tx), _flagged_at(tx, player_id)
-    # A mark that an earlier release made with an earlier token can be recognized only by its time.
-    own = [
-        each
-        for each in stored
-        if each.player_id == player_id or each.mark == mark or (each.player_id, each.at) == (None, flagged_at)
-    ]
-    times = {at for at in (flagged_at, *(each.at for each in own)) if at is not None}
     recorded = decisions.bans_in_force(decisions.load_bans(tx, player_id))
-    decisions.record(tx, [each.lifted() for each in recorded | {Ban(player_id, at) for at in times}])
+    decisions.record(tx, [each.lifted() for each in recorded])
+    return _unban_all(tx, {player_id: mark}) > 0
 
-    tx.execute(update(players).where(players.c.id == player_id).values(banned_at=None))
-    is_own_row = bans.c.mark.in_([each.mark for each in own]) | bans.c.mark.startswith(f"{player_id}:")
-    tx.execute(delete(bans).where(is_own_row))
-    return bool(times)
+
+def replay(tx: Connection, new: Collection[Ban], mark_of: Callable[[int], str]) -> tuple[int, int]:
+    """Record and apply bans and unbans that the database lacks, in a constant number of statements.
+
+    Return how many players this has banned, and how many it has unbanned.
+    """
+    decisions.record(tx, new)
+    player_ids = {each.player_id for each in new}
+    in_force = sorted(decisions.bans_in_force(decisions.load_bans(tx)), key=lambda each: each.at)
+    latest_times = {each.player_id: each.at for each in in_force if each.player_id in player_ids}
+    return (
+        _ban_all(tx, {id: mark_of(id) for id in latest_times}, latest_times),
+        _unban_all(tx, {id: mark_of(id) for id in player_ids - latest_times.keys()}),
+    )
 
 
 def unrecorded_decisions(tx: Connection, recorded: set[Decision]) -> set[Decision]:
@@ -119,27 +119,72 @@ def unrecorded_decisions(tx: Connection, recorded: set[Decision]) -> set[Decisio
     return {each for each in current | lifted if each not in recorded}
 
 
-def _store_ban(tx: Connection, player_id: int, mark: str, at: datetime) -> None:
-    conditions = players.c.id == player_id, players.c.banned_at.is_(None)
-    tx.execute(update(players).where(*conditions).values(banned_at=at))
+def _ban_all(tx: Connection, marks: Mapping[int, str], times: Mapping[int, datetime]) -> int:
+    """Ban the players in ``marks``, and return how many were not banned yet. The others keep their ban's time."""
+    if not marks:
+        return 0
+    flagged_at = _flagged_at(tx, marks.keys())
+    own_bans = _own_bans(tx, marks, flagged_at)
+    earlier_times = {id: min(each.at for each in own) for id, own in own_bans.items()} | flagged_at
+    new_bans = [Ban(id, earlier_times.get(id, times[id])) for id in sorted(marks)]
+
+    tx.execute(_FLAG_PLAYER, [{"player": each.player_id, "at": each.at} for each in new_bans])
     for table in (contestants, contest_wins, entrants):
-        tx.execute(delete(table).where(table.c.player_id == player_id))
-    rows = [{"mark": key, "banned_at": at} for key in (mark, f"{player_id}:{mark[:_LINKED_MARK_LENGTH]}")]
+        tx.execute(delete(table).where(in_list(table.c.player_id, "players")), {"players": marks.keys()})
+    rows = [
+        {"mark": key, "banned_at": each.at}
+        for each in new_bans
+        for key in (marks[each.player_id], f"{each.player_id}:{marks[each.player_id][:_LINKED_MARK_LENGTH]}")
+    ]
     tx.execute(upsert(tx.dialect.name, bans).on_conflict_do_nothing(), rows)
-    decisions.record(tx, [Ban(player_id, at)])
+    decisions.record(tx, new_bans)
+    return len(marks) - len(earlier_times)
 
 
-def _banned_at(tx: Connection, player_id: int, mark: str) -> datetime | None:
-    """Return when a player's current ban began, or None if they have none."""
-    times = (each.at for each in stored_bans(tx) if each.player_id == player_id or each.mark == mark)
-    return _flagged_at(tx, player_id) or min(times, default=None)
+def _unban_all(tx: Connection, marks: Mapping[int, str]) -> int:
+    """Lift the bans of the players in ``marks``, and return how many had one."""
+    if not marks:
+        return 0
+    flagged_at = _flagged_at(tx, marks.keys())
+    own_bans = _own_bans(tx, marks, flagged_at)
+    lifted = {Ban(id, at) for id, at in flagged_at.items()}
+    lifted |= {Ban(id, each.at) for id, own in own_bans.items() for each in own}
+    decisions.record(tx, [each.lifted() for each in lifted])
+
+    tx.execute(_UNFLAG_PLAYERS, {"players": marks.keys()})
+    keys = {each.mark for own in own_bans.values() for each in own}
+    keys |= {key for key in tx.scalars(select(bans.c.mark)) if ":" in key and int(key.split(":")[0]) in marks}
+    tx.execute(delete(bans).where(in_list(bans.c.mark, "keys")), {"keys": keys})
+    return len({each.player_id for each in lifted})
 
 
-def _flagged_at(tx: Connection, player_id: int) -> datetime | None:
-    """Return the time of the ban in a player's own row, which hides them from leaderboards."""
-    flagged_at: datetime | None = tx.scalar(select(players.c.banned_at).where(players.c.id == player_id))
-    return flagged_at
+def _own_bans(
+    tx: Connection, marks: Mapping[int, str], flagged_at: Mapping[int, datetime]
+) -> dict[int, list[StoredBan]]:
+    """Return the stored bans of the players in ``marks``, by id. Players without one are omitted."""
+    ids_by_mark = {mark: id for id, mark in marks.items()}
+    ids_by_time = {at: id for id, at in flagged_at.items()}
+    own_bans: dict[int, list[StoredBan]] = {}
+    for each in stored_bans(tx):
+        owner_id = ids_by_mark.get(each.mark, each.player_id)
+        if owner_id is None:  # a mark that an earlier release made with an earlier token has only its time
+            owner_id = ids_by_time.get(each.at)
+        if owner_id is not None and owner_id in marks:
+            own_bans.setdefault(owner_id, []).append(each)
+    return own_bans
 
 
+def _flagged_at(tx: Connection, player_ids: Collection[int]) -> dict[int, datetime]:
+    """Return the time of the ban in each player's own row, which hides them from leaderboards."""
+    query = _SELECT_BANNED_PLAYERS.where(in_list(players.c.id, "players"))
+    return {row.id: row.banned_at for row in tx.execute(query, {"players": player_ids})}
+
+
+_FLAG_PLAYER = (
+    update(players)
+    .where(players.c.id == bindparam("player"), players.c.banned_at.is_(None))
+    .values(banned_at=bindparam("at"))
+)
+_UNFLAG_PLAYERS = update(players).where(in_list(players.c.id, "players")).values(banned_at=None)
 _SELECT_BANNED_PLAYERS = select(players.c.id, players.c.banned_at).where(players.c.banned_at.is_not(None))
 _SELECT_BANS = select(bans.c.mark, bans.c.banned_at)

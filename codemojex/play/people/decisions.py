@@ -94,9 +94,10 @@ def load(tx: Connection) -> set[Decision]:
     return parse(tx.scalars(_SELECT_LINES))
 
 
-def load_bans(tx: Connection, player_id: int) -> set[Decision]:
-    """Return the stored bans and unbans of one player."""
-    return parse(tx.scalars(_SELECT_LINES.where(monitor_state.c.value.contains(f"banned {player_id} "))))
+def load_bans(tx: Connection, player_id: int | None = None) -> set[Decision]:
+    """Return the stored bans and unbans of one player, or of all."""
+    words = "banned " if player_id is None else f"banned {player_id} "
+    return parse(tx.scalars(_SELECT_LINES.where(monitor_state.c.value.contains(words))))
 
 
 _SELECT_LINES = select(monitor_state.c.value).where(monitor_state.c.name.startswith(_NAME_PREFIX))

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
+from collections.abc import Set
 from pathlib import Path
 
 from codemojex import durability
@@ -13,6 +15,8 @@ from codemojex.play.people.decisions import Decision
 _HEADER = (
     "# codemojex applies these deletions and bans again after a restore. Copy this file with the backups."
 )
+
+_TAIL_BYTES = 4_096  # about a hundred lines
 
 
 def file_in(folder: Path, bot_id: int) -> Path:
@@ -33,28 +37,37 @@ def read(file: Path) -> set[Decision]:
         return set()
 
 
-def append(file: Path, wanted: set[Decision]) -> None:
-    """Add the decisions that a file lacks, and create it if necessary. Its folder must exist.
+def append(file: Path, wanted: Set[Decision]) -> None:
+    """Add decisions to a file, and create it if necessary. Its folder must exist.
 
-    Processes need no lock. Each adds its lines in one write, and a line that appears twice does no harm.
+    Processes need no lock. Each adds its lines in one write, and a line that appears twice does no harm. Only the end
+    of the file is read, which finds a decision that another process has just added.
     """
     with open(file, "a+b", opener=_open_privately) as stream:
-        stream.seek(0)
-        content = stream.read()
-        lines = sorted(decision.line for decision in wanted - _parse(content))
-        if not content:
-            give_to_parent_owner(file)
+        start = stream.seek(max(0, stream.seek(0, os.SEEK_END) - _TAIL_BYTES))
+        tail = stream.read()
+        whole_lines = tail.partition(b"\n")[2] if start else tail  # the end of "unbanned" reads as "banned"
+        lines = sorted(decision.line for decision in wanted - _parse(whole_lines))
+        if not tail:
+            _give_to_parent_owner(file)
             lines.insert(0, _HEADER)
         elif not lines:
             return
-        elif not content.endswith(b"\n"):  # a crash has cut the last line short
+        elif not tail.endswith(b"\n"):  # a crash has cut the last line short
             lines.insert(0, "")
         stream.write("".join(f"{line}\n" for line in lines).encode())
         stream.flush()
         durability.sync(stream.fileno())
 
 
-def give_to_parent_owner(path: Path) -> None:
+def make_folder(file: Path) -> None:
+    """Create the folder of a file if it is missing."""
+    with contextlib.suppress(FileExistsError):
+        file.parent.mkdir(mode=0o700, parents=True)
+        _give_to_parent_owner(file.parent)
+
+
+def _give_to_parent_owner(path: Path) -> None:
     """Let the owner of its folder own what root has created, so that a bot under that account can write to it."""
     if os.geteuid() == 0:
         parent = path.parent.stat()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import secrets
 from collections import Counter
 from collections.abc import Callable, Set
@@ -60,27 +61,51 @@ async def merge(
         StoreDown: the database is unavailable.
     """
     path = None if bot_id is None else file.own_file(settings, bot_id)
-    known, failure = set(others), None
+    in_file: set[Decision] = set()
+    problem = None
     try:
         if path is not None:
             async with asyncio.timeout(file_timeout_s):
-                known |= await asyncio.to_thread(file.read, path)
+                in_file = await asyncio.to_thread(file.read, path)
     except OSError as error:
-        failure = error
+        problem = _describe(path, error)
     recorded, unrecorded = await store.read(_load, long=True)
-    known |= recorded | unrecorded
+    known = in_file.union(others, recorded, unrecorded)
     try:
-        if path is not None and failure is None:
+        if path is not None and problem is None:
             async with asyncio.timeout(file_timeout_s):
-                await asyncio.to_thread(_save, path, known)
+                await asyncio.to_thread(_save, settings, path, known - in_file)
     except OSError as error:
-        failure = error
+        if known:  # a bot without a writable folder has nothing to lose until its first decision
+            problem = _describe(path, error)
     # Without a token, a mark matches nobody, as after the token has changed. A ban is then enforced by its id.
     key = settings.token().encode() if settings.telegram_token else secrets.token_bytes()
     changes = await _carry_out(store, known - recorded, partial(mark_of, key=key), now, settings.daily_tz)
-    if failure is None:
-        return Merged(changes)
-    return Merged(changes, f"Cannot use {path}: {failure.strerror or 'its disk does not respond'}.")
+    return Merged(changes, problem)
+
+
+async def add(store: Store, settings: Settings, bot_id: int, now: datetime, new: Set[Decision]) -> str | None:
+    """Add decisions that the database has just recorded to the bot's file, and return the problem, if there is one.
+
+    This reads no other decisions, unless the file is missing. A new file must hold them all, so it takes a `merge`.
+
+    Raises:
+        StoreDown: the database is unavailable.
+    """
+    path = file.own_file(settings, bot_id)
+    try:
+        if not await asyncio.to_thread(os.path.lexists, path):
+            await asyncio.to_thread(_make_default_folder, settings, path)
+            await asyncio.to_thread(path.parent.stat)  # `merge` would skip a missing folder in silence
+            return (await merge(store, settings, bot_id, now)).problem
+        await asyncio.to_thread(file.append, path, new)
+    except OSError as error:
+        return _describe(path, error)
+    return None
+
+
+def _describe(path: Path | None, error: OSError) -> str:
+    return f"Cannot use {path}: {error.strerror or 'its disk does not respond'}."
 
 
 def _load(tx: Connection) -> tuple[set[Decision], set[Decision]]:
@@ -88,11 +113,22 @@ def _load(tx: Connection) -> tuple[set[Decision], set[Decision]]:
     return recorded, access.unrecorded_decisions(tx, recorded)
 
 
-def _save(path: Path, known: set[Decision]) -> None:
-    # The backup scheduler creates the folder, or reports why it cannot. A command that is run as root would also
-    # create it where a disk is not mounted.
-    if path.parent.is_dir():
-        file.append(path, known)
+def _save(settings: Settings, path: Path, missing: set[Decision]) -> None:
+    if _make_default_folder(settings, path) or path.parent.is_dir():
+        file.append(path, missing)
+
+
+def _make_default_folder(settings: Settings, path: Path) -> bool:
+    """Create the file's folder if it is the default one, and return whether it is.
+
+    The backup scheduler creates any other, or reports why it cannot. A command that is run as root would also create
+    it where a disk is not mounted.
+    """
+    if path.parent != settings.default_backup_folder or settings.is_home_disk_missing:
+        return False
+    path.parent.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    file.make_folder(path)
+    return True
 
 
 async def _carry_out(
@@ -100,14 +136,9 @@ async def _carry_out(
 ) -> Counter[str]:
     """Apply and record decisions. Each is recorded only with its effect, so an interrupted merge can be repeated."""
     changes = Counter(deleted=0, banned=0, unbanned=0)
-    bans_by_player: dict[int, set[Decision]] = {}
-    for decision in new:
-        if isinstance(decision, Ban):
-            bans_by_player.setdefault(decision.player_id, set()).add(decision)
-    for player_id, bans in sorted(bans_by_player.items()):
-        apply = partial(_apply_bans, player_id=player_id, mark=mark(player_id), new=bans)
-        if change := await store.transact(apply):
-            changes[change] += 1
+    if bans := {decision for decision in new if isinstance(decision, Ban)}:
+        replay = partial(access.replay, new=bans, mark_of=mark)
+        changes["banned"], changes["unbanned"] = await store.transact(replay, long=True)
 
     deletions = {decision for decision in new if isinstance(decision, Deletion)}
     if not deletions:
@@ -121,14 +152,6 @@ async def _carry_out(
     await store.transact(partial(decisions.record, decisions=deletions), long=True)
     await store.erase_remnants(rebuild=True)
     return changes
-
-
-def _apply_bans(tx: Connection, player_id: int, mark: str, new: set[Decision]) -> str | None:
-    """Apply a player's new bans and unbans. Return "banned" or "unbanned", or None if nothing changes for them."""
-    decisions.record(tx, new)
-    if in_force := decisions.bans_in_force(decisions.load_bans(tx, player_id)):
-        return "banned" if access.ban(tx, player_id, mark, max(ban.at for ban in in_force)) else None
-    return "unbanned" if access.unban(tx, player_id, mark) else None
 
 
 def _find_deleted(tx: Connection, ids: Range, deletions: set[Deletion]) -> list[int]:

@@ -7,6 +7,7 @@ import contextlib
 from collections.abc import AsyncIterator
 from datetime import timedelta
 from pathlib import Path
+from typing import Any
 
 from codemojex.config.settings import Settings
 from codemojex.local.telegram import LocalTelegram, Options
@@ -64,9 +65,13 @@ class Machine:
                     supervisor.stop()
                     await running
 
+    def part(self, name: str) -> Any:
+        """Return the component of the running bot that has this name."""
+        return self._parts[name].run.__self__
+
     async def take_daily_backup(self) -> Path:
         """Let the running bot's next backup fall due, and return it."""
-        scheduler, earlier = self._parts["backups"].run.__self__, set(self.backups.glob("codemojex-*.backup"))
+        scheduler, earlier = self.part("backups"), set(self.backups.glob("codemojex-*.backup"))
         if earlier:
             self.clock.forward(timedelta(days=1))
         while not (new := set(self.backups.glob("codemojex-*.backup")) - earlier):

@@ -117,7 +117,7 @@ async def test_restore_reads_the_database_that_it_replaces(machine, game_of_thre
     machine.variables |= {"BACKUP_DIR": backup_dir} if backup_dir else {}
     await machine.run("player", "forget", "Ada", "--yes")  # no bot runs, so this stays pending
     await machine.run("player", "ban", "Bo")
-    assert not own_file(machine).exists()
+    own_file(machine).unlink()
 
     output = await machine.run("restore", "--replace", game_of_three)
 
@@ -250,7 +250,8 @@ async def test_a_hanging_disk_blocks_neither_the_start_nor_a_deletion(machine, g
 async def test_an_unban_ends_every_earlier_ban_whatever_the_clock_showed(machine, game_of_three):
     machine.backups.mkdir()
     file.append(own_file(machine), {Ban(BO, NOW), Ban(BO, NOW + timedelta(days=9_999))})
-    await machine.run("player", "ban", "Cy")
+    async with machine.running_bot():
+        await machine.run("player", "ban", "Cy")
     assert await banned(machine) == {BO, CY}
 
     await machine.run("player", "unban", "Bo")
