@@ -373,7 +373,8 @@ class App:
                 already waiting. The time starts when a worker notices the first item, or takes the previous batch.
             concurrency: the most calls at once in each worker. The worker's own concurrency can only lower it.
             middleware: replaces the app's middleware, apart from `emq.opentelemetry.trace_jobs`. It has the same two
-                forms, but receives the list of jobs. If the app has middleware, a worker requires this option.
+                forms, but receives the list of jobs. ``call_next`` takes any of them, and returns a dict of their
+                outcomes by job id. If the app has middleware, a worker requires this option.
             queue: the name of a queue that no other task has; by default, the task's name. A job that waits in any
                 other queue runs as a batch of one.
             on_dead: a task whose only parameter is ``item``, or another batch task with the same type of item.

@@ -66,8 +66,8 @@ class BatchRunner(Runner):
         if not batch.jobs:
             return refusals
         answers = await self.call(batch.jobs[0], batch)
-        if answers is None and not refusals:
-            return DONE
+        if answers is None and not (refusals or self._layers):
+            return DONE  # the worker reads this faster than a mapping, which only a middleware relies on
         return self._outcomes_of(batch.jobs, answers) | refusals
 
     def _item_of(self, job: HeldJob) -> object:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import math
 from collections.abc import AsyncIterator, Awaitable, Callable
+from functools import partial
 from types import SimpleNamespace
 
 import pytest
@@ -95,15 +96,28 @@ async def commands_of(step: Callable[[], Awaitable[None]], conn: emq.Connector) 
 
 
 @pytest.mark.parametrize(
-    ("schedules", "poll_s", "budget"),
-    [(0, 1, 250_000), (1, 1, 345_000), (20, 1, 435_000), (1, 30, 80_000)],
+    ("schedules", "poll_s", "budget", "is_batch"),
+    [
+        (0, 1, 250_000, False),
+        (0, 1, 250_000, True),
+        (1, 1, 345_000, False),
+        (20, 1, 435_000, False),
+        (1, 30, 80_000, False),
+    ],
 )
 async def test_an_idle_worker_stays_within_its_daily_budget(
-    own_real_server: ServerProcess, monkeypatch: pytest.MonkeyPatch, schedules: int, poll_s: int, budget: int
+    own_real_server: ServerProcess,
+    monkeypatch: pytest.MonkeyPatch,
+    schedules: int,
+    poll_s: int,
+    budget: int,
+    is_batch: bool,
 ) -> None:
     app = emq.App(own_real_server.url)
-    for number, cron in enumerate([None, *["0 3 29 2 *"] * schedules]):
-        app.task(name=f"task{number}", cron=cron)(lambda: None)
+    define = partial(app.batch, wait=1) if is_batch else app.task
+    define(name="task0", queue="default")(lambda items: None)
+    for number in range(schedules):
+        app.task(name=f"task{number + 1}", cron="0 3 29 2 *")(lambda: None)
 
     async with emq.connect(own_real_server.url) as conn:
         idle = IdleWorker(conn.queue("default"), app, poll_s, monkeypatch)

@@ -267,8 +267,8 @@ def test_the_tasks_middleware_replaces_the_apps_and_may_leave_jobs_out(emq_worke
     app, calls, entered = emq.App(middleware=[lambda job: 1 / 0]), [], []
 
     async def check_tenant(jobs, call_next):
-        await call_next([job for job in jobs if job.lane != "banned"])
-        return {job.id: emq.Dead("banned") for job in jobs if job.lane == "banned"}
+        outcomes = await call_next([job for job in jobs if job.lane != "banned"])
+        return outcomes | {job.id: emq.Dead("banned") for job in jobs if job.lane == "banned"}
 
     def in_session(jobs):
         entered.append(([type(job) for job in jobs], threading.current_thread()))
