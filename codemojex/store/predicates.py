@@ -75,7 +75,7 @@ def is_published() -> ColumnElement[bool]:
 
 
 def is_seat(
-    table: FromClause, game_id: ColumnElement[int], player_id: ColumnElement[int]
+    table: FromClause, game_id: ColumnElement[int] | int, player_id: ColumnElement[int] | int
 ) -> ColumnElement[bool]:
     """Return SQL that is true for a player's rows in one game, and that uses the table's index on both columns.
 

@@ -182,14 +182,14 @@ async def test_guesses_that_the_previous_release_admitted_afresh_do_not_block_th
     [link] = await rows(game.app.store, schema.pseudonyms)
     # That release looks for a link only when it registers a player.
     await game.app.store.transact(lambda tx: tx.execute(schema.pseudonyms.delete()))
-    await seat.player.guesses(next(seat.wrong))
+    await seat.player.guesses(next(seat.wrong), next(seat.wrong))
     await game.app.store.transact(lambda tx: tx.execute(schema.pseudonyms.insert(), link._asdict()))
 
     await seat.player.says("/hint")
     await seat.delete_and_return()
     await seat.player.guesses(next(seat.wrong))
 
-    assert await moves_of(game, seat.bo) == (2, 1)
+    assert await moves_of(game, seat.bo) == (3, 1)
 
 
 @pytest.mark.parametrize("batch_size", [1, forget.FORGET_BATCH_SIZE])

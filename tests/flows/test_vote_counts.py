@@ -75,6 +75,24 @@ async def test_the_message_of_a_vote_shows_the_new_majority(game, command):
     assert "Ada" in vote_shown(ada.chat)
 
 
+@pytest.mark.thorough
+async def test_the_last_of_two_counts_is_shown_although_the_first_was_still_pending(game):
+    _, ada, bo, _, di = await start_race(game, "Bo", "Cy", "Di")
+    await bo.says("/giveup")
+
+    def leave_at_once(tx):
+        now, refs = game.clock(), []
+        for player in (di, bo):
+            members.remove_member(tx, player.id, now)
+            refs += votes.recount(tx, game.games[0].id, player.id, now, emq.mint, "UTC")
+        return refs
+
+    game.app.announce(await game.app.store.transact(leave_at_once))
+    await game.rest()
+
+    assert vote_shown(ada.chat) == "0 of 2 votes to give up."
+
+
 async def test_the_vote_of_a_player_who_rejoins_counts_again(game):
     code, ada, bo, _ = await start_race(game, "Bo", "Cy")
     await bo.says("/giveup", "/leave")
