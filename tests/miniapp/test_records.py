@@ -100,3 +100,17 @@ async def test_the_calendar_has_a_state_for_each_day_until_today(game, api):
 
 def test_every_calendar_mark_has_its_own_state():
     assert len({_DAY_STATE_BY_MARK[mark] for mark in Mark}) == len(Mark)
+
+
+@pytest.mark.slow
+async def test_blind_games_count_as_played_but_not_as_rated(game):
+    app = await (await game.person("Ada")).open_app()
+    await app.new_game("easy", "blind")
+    await app.guess(app.secret)
+    await app.new_game("first", "blind")
+    await app.guess(app.secret[::-1])
+    await app.give_up()
+
+    stats = await app.stats()
+
+    assert (stats["games"], stats["cracked"], stats["games_until_rated"]) == (2, 1, PROVISIONAL_GAMES)

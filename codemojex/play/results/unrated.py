@@ -44,15 +44,12 @@ _PAR = case(
 )
 IS_UNRATED_RESULT = and_(
     finishes.c.moved.is_(None),
-    or_(
-        rooms.c.kind.in_([RoomKind.DAILY, RoomKind.LINK]),
-        and_(games.c.level == Level.FIRST, rooms.c.kind.not_in(GROUP_ROOM_KINDS)),
-    ),
-    _PAR.is_not(None),
+    rooms.c.kind.not_in(GROUP_ROOM_KINDS),
+    or_(rooms.c.kind.in_([RoomKind.DAILY, RoomKind.LINK]), games.c.level == Level.FIRST, _PAR.is_(None)),
     or_(finishes.c.cracked, rooms.c.kind != RoomKind.DAILY, finishes.c.guesses + finishes.c.hints >= _PAR),
 )
 """The condition on `finishes`, `games` and `rooms` for an unrated result that `/stats` counts.
 
-That is the result of a daily, a first-level game or a race in a friends' room. Like the rating, it leaves out modes
-that have not been measured. A daily that midnight cut short counts as lost only if the player could no longer make par.
+That is the result of a daily, a first-level game, a race in a friends' room, or a game in a mode that has no par, such
+as blind mode. A daily that midnight cut short counts as lost only if the player could no longer make par.
 """
