@@ -54,22 +54,36 @@ def choose_position(
     earlier_hints: Sequence[RevealedSymbol],
     last_guess: str | None,
     make_rng: Callable[[int], RandomSource],
+    locked: Sequence[str | None] = (),
 ) -> int:
     """Return a 1-based position that no earlier hint has revealed. Equal arguments give equal positions.
 
     While several codes fit the clues, it is the position whose symbol is least certain. When only one fits, it is a
     position that ``last_guess`` has wrong, because few players can work out that code.
+    A position that the player has locked is avoided, unless the clues refute the lock or no other position has news.
 
     Args:
         make_rng: returns the random source for a seed, as `random.Random` does.
+        locked: the symbol that the player has locked or pinned at each position, or None.
     """
     table, codes = _possible_codes(keyboard, clues[:MAX_CLUES], earlier_hints, make_rng(0))
     revealed_positions = {hint.position for hint in earlier_hints}
 
-    def preference(position: int) -> tuple[int, bool]:
-        counts = [(codes & places[position - 1]).bit_count() for places in table.at] if codes else [0]
-        is_right = bool(codes and last_guess and counts[keyboard.chars.index(last_guess[position - 1])])
-        return max(counts), is_right
+    def preference(position: int) -> tuple[bool, bool, int, bool]:
+        counts = (
+            {
+                symbol: (codes & places[position - 1]).bit_count()
+                for symbol, places in zip(keyboard.chars, table.at, strict=True)
+            }
+            if codes
+            else {}
+        )
+        lock = locked[position - 1] if locked else None
+        is_locked = lock is not None and counts.get(lock) != 0
+        is_right = bool(last_guess and counts.get(last_guess[position - 1]))
+        top_count = max(counts.values(), default=0)
+        is_known = top_count == codes.bit_count() and (is_right or is_locked)
+        return is_known, is_locked, top_count, is_right
 
     return min((n for n in range(1, keyboard.places + 1) if n not in revealed_positions), key=preference)
 

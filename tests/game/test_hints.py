@@ -73,6 +73,22 @@ def test_a_search_that_reaches_its_limits_still_gives_a_new_position(monkeypatch
         assert position_for(clues, earlier_hints) in {1, 2, 3, 4} - {at for _, at in earlier_hints}
 
 
+def test_a_hint_avoids_a_lock_unless_the_clues_refute_it_or_only_locked_positions_have_news():
+    a, b, c, d, e, f = FIRST.chars
+
+    def position(guesses, *locked):
+        clues = [clue(Pegs, a + b + c + d, guess) for guess in guesses]
+        return choose_position(FIRST, clues, [], guesses[-1] if guesses else None, random.Random, locked)
+
+    assert position([]) == 1
+    assert position([], a, None, None, None) == position([], f, None, None, None) == 2
+    assert position([], a, b, c, d) == 1
+    assert position([b + a + d + c], b, None, None, None) == 1  # no emoji of that guess was in its spot
+    # Only the first two emojis can still be swapped, so the free positions are known and right in the last guess.
+    guesses = [e + f + c + d, f + e + c + d, c + d + a + b, c + d + e + f, e + f + c + a, f + e + c + d]
+    assert position(guesses, a, b, None, None) == 1
+
+
 @pytest.mark.slow
 def test_the_least_certain_position_is_chosen():
     for _, clues, earlier_hints, possible_codes in random_games(Pegs):

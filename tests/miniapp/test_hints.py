@@ -74,3 +74,15 @@ async def test_a_search_counts_once_against_the_limit_on_hints(game, api, search
     statuses = [(await api.request(ada, "PUT", f"{path}/hints/{n}")).status for n in (1, 1, 2)]
 
     assert (statuses, searches.count) == ([200, 200, 429], 1)
+
+
+async def test_a_hint_avoids_a_spot_that_is_locked_in_the_app_or_pinned_in_chat(game, api):
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    await bo.says("/new first", "/pin 1 🍎", "/hint")
+    app = await ada.open_app()
+    await app.new_game("first")
+    await app.note(locked=["🍎", None, None, None])
+    await app.hint()
+
+    for player, played in ((ada, app.played), (bo, bo.chat.played)):
+        assert (await api.ok(player, "GET", f"api/games/{played.id}"))["game"]["hint_positions"] == [2]

@@ -32,7 +32,7 @@ def ask(ctx: Context, game_id: int | None = None, position: int | None = None) -
     if position is None and len(earlier_hints) < hints.MAX_HINTS:
         ctx.session.rates.charge(player.id, [RateLimitKind.HINT], ctx.at)
     earlier_slots = with_hints(drafts.load_pins(ctx.tx, game, player.id), earlier_hints)
-    hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.today, position)
+    hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.today, position, earlier_slots)
     drafts.place_hint(ctx.tx, game, player.id, hint, earlier_slots)
     data = payloads.Hint(
         symbol=hint.symbol,

@@ -81,19 +81,30 @@ class Search:
     clues: Sequence[Clue]
     earlier_hints: Sequence[RevealedSymbol]
     last_guess: str | None
+    locked: Sequence[str | None]
 
     def run(self) -> int:
         """Return the 1-based position. This takes milliseconds of CPU time, so call it in a thread."""
-        return choose_position(self.keyboard, self.clues, self.earlier_hints, self.last_guess, Random)
+        return choose_position(
+            self.keyboard, self.clues, self.earlier_hints, self.last_guess, Random, self.locked
+        )
 
 
-def prepare_search(tx: Connection, game: GameView, player_id: int) -> Search:
-    """Read what a player knows about a game's code. This writes and locks nothing."""
+def prepare_search(
+    tx: Connection, game: GameView, player_id: int, locked: Sequence[str | None] = ()
+) -> Search:
+    """Read what a player knows about a game's code. This writes and locks nothing.
+
+    Args:
+        locked: see `choose_position`.
+    """
     earlier_hints = revealed_symbols(tx, game.id, player_id)
     clues, own_guesses = run_both(
         tx, partial(_visible_clues, tx, game, player_id), partial(_own_guesses, tx, game.id, player_id)
     )
-    return Search(game.keyboard, clues, earlier_hints, own_guesses[-1].symbols if own_guesses else None)
+    return Search(
+        game.keyboard, clues, earlier_hints, own_guesses[-1].symbols if own_guesses else None, locked
+    )
 
 
 def ask(
@@ -103,6 +114,7 @@ def ask(
     now: datetime,
     today: str | None = None,
     position: int | None = None,
+    pins: Sequence[str | None] = (),
 ) -> Hint:
     """Reveal the symbol at the position that `choose_position` picks from the player's visible results.
 
@@ -111,6 +123,7 @@ def ask(
     Args:
         today: the current day, whose daily takes guesses while the hint is given.
         position: the result of this hint's `Search`. If it is None, the search runs now, while the locks are held.
+        pins: the player's pins, which that search avoids.
 
     Raises:
         GameOver, DayOver: the game no longer takes guesses, or any further guess would be late.
@@ -133,7 +146,7 @@ def ask(
         raise OutOfGuesses(game.guess_limit)
     if is_cracked:
         raise AlreadySolved if is_daily else GameOver
-    position = position or together(_run_searches, tx, prepare_search(tx, game, player.id))
+    position = position or together(_run_searches, tx, prepare_search(tx, game, player.id, pins))
     symbol = _read_symbol_at(tx, game.id, position)
     number = len(earlier_hints)
     if RevealedSymbol(symbol, None) in earlier_hints:

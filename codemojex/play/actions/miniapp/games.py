@@ -122,7 +122,9 @@ def rematch(ctx: Context, game_id: int) -> Entered:
 @action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True, crowded=True)
 def hint_search(ctx: Context, game_id: int, number: int) -> given_hints.Search | None:
     """Return the search for the hint with this 1-based number, or None if that is not the player's next hint."""
-    search = given_hints.prepare_search(ctx.tx, require_seat(ctx, game_id).game, ctx.actor.id)
+    game = require_seat(ctx, game_id).game
+    notes = stored_notes.load(ctx.tx, game_id, ctx.actor.id, game.places)
+    search = given_hints.prepare_search(ctx.tx, game, ctx.actor.id, notes.locked)
     return search if number == len(search.earlier_hints) + 1 <= given_hints.MAX_HINTS else None
 
 
