@@ -176,6 +176,7 @@ _TYPED_CODE = re.compile(
 # Among other characters, a code must have both a letter and a digit, so that it cannot be an ordinary word.
 _MIXED_CODE = re.compile(rf"(?=.*[0-9])(?=.*[A-Z])[{CODE_ALPHABET}]{{{CODE_LENGTH}}}", re.IGNORECASE)
 _WORD = re.compile(r"[A-Za-z0-9]+")
+_RUN_OF_CAPITALS = re.compile(r"\b[A-Z0-9]{2,6}(?:[\s-][A-Z0-9]{2,4}){0,2}\b")
 
 
 def pasted_payload(text: str) -> str | None:
@@ -194,7 +195,15 @@ def pasted_code(text: str) -> str | None:
     # A single character is not part of a split code: it numbers or spells a guess, as in "2. abcde".
     if all(len(word) > 1 for word in words):
         words.append("".join(words))
-    return next((word for word in words if len(word) == CODE_LENGTH and _MIXED_CODE.fullmatch(word)), None)
+    mixed_codes = (word for word in words if len(word) == CODE_LENGTH and _MIXED_CODE.fullmatch(word))
+    return next(mixed_codes, None) or _code_in_capitals(text)
+
+
+def _code_in_capitals(text: str) -> str | None:
+    """Return a code whose capitals set it apart from a sentence, as in "code: VNS TB6" or "Join VNSTBK!"."""
+    pattern = _MIXED_CODE if text.isupper() else _TYPED_CODE
+    codes = ("".join(_WORD.findall(run)) for run in _RUN_OF_CAPITALS.findall(text))
+    return next((code for code in codes if len(code) == CODE_LENGTH and pattern.fullmatch(code)), None)
 
 
 def _link(bot: NamedBot, payload: str, app: bool) -> str:

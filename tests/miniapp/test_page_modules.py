@@ -24,7 +24,7 @@ from codemojex.texts.language import language
 from codemojex.texts.markup import to_plain_text
 from codemojex.texts.miniapp import export_strings
 from codemojex.texts.tutorial import describe_check
-from tests.support.room_codes import CODE, PASTED
+from tests.support.room_codes import CODE, LETTER_CODE, PASTED, PASTED_LETTERS
 
 pytestmark = pytest.mark.slow
 
@@ -159,8 +159,8 @@ async def test_the_page_merges_notes_as_the_server_does(run: Run) -> None:
 
 
 async def test_a_pasted_room_code_is_found(run: Run) -> None:
-    found = await run("logic/room-code.js", "(m, all) => all.map(m.findRoomCode)", list(PASTED))
-    assert [each.upper() for each in found] == [CODE] * len(PASTED)
+    found = await run("logic/room-code.js", "(m, all) => all.map(m.findRoomCode)", [*PASTED, *PASTED_LETTERS])
+    assert [each.upper() for each in found] == [CODE] * len(PASTED) + [LETTER_CODE] * len(PASTED_LETTERS)
 
 
 def random_board(rng: random.Random, mode: Mode) -> tuple[list[str], list[VisibleResult], dict[str, Any]]:

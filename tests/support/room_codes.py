@@ -15,7 +15,14 @@ PASTED = (
     "«E8HKU3»",
     "¡E8HKU3! 🎉",
     "Your room: E8HKU3, thanks",
+    "code: E8H KU3",
+    "CODE: E8H-KU3",
+    "Come at 7pm, the code is E8 HK U3, thanks",
     "Код комнаты: E8H KU3",
     "(https://t.me/game22_bot?start=r_E8HKU3).",
     "https://t.me/game22_bot?startapp=r_E8HKU3 Race me to crack a secret emoji code!",
 )
+
+# One code in seven has no digit.
+LETTER_CODE = "VNSTBK"
+PASTED_LETTERS = ("vnstbk", "code: VNSTBK", "thanks, the code is VNS TBK!", "at 5pm VNS TBK")
