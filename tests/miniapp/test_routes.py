@@ -258,6 +258,7 @@ async def test_a_room_names_its_last_race_for_those_who_were_members_when_it_end
     assert await last_race(cy) is None
 
     await bo.says("/new")
-    assert await last_race(ada) is None
+    assert (await last_race(ada))["game_id"] == first.id
+    assert await last_race(cy) is None
     await game.pass_time(minutes=16)
     assert await last_race(cy) == {"game_id": game.games[-1].id, "winner": None, "won": False}

@@ -4,6 +4,7 @@ import { loadFriends } from "./actions/friends.js";
 import { launch, rememberScreen } from "./actions/launch.js";
 import { askBeforePromising } from "./actions/messages.js";
 import { canGoBack, goBack } from "./actions/navigation.js";
+import { trackSeenRace } from "./actions/room.js";
 import { connect, refreshSession, trackOutage } from "./actions/sync.js";
 import { isServerSlow } from "./net/load.js";
 import { followAppearance } from "./platform/appearance.js";
@@ -11,6 +12,7 @@ import { onResume } from "./platform/lifecycle.js";
 import { onBack, showBack } from "./platform/telegram.js";
 import { onUpdate, state, update } from "./state.js";
 import { DOUBLE_TAP_MS, ignoreSecondTap } from "./ui/double-tap.js";
+import { guardNewControls, ignoreInactiveControl } from "./ui/new-controls.js";
 import { handleShortcut } from "./ui/shortcuts.js";
 import { timer } from "./views/header.js";
 import { render } from "./views/render.js";
@@ -28,13 +30,17 @@ function refresh() {
 
 onUpdate(() => {
   trackOutage();
-  render();
+  // The first screen replaces no control, and Telegram's Back button is the player's own input.
+  if (document.querySelector("#boot") || recentBackPresses > 0) render();
+  else guardNewControls(render);
   rememberScreen();
+  trackSeenRace();
   showBack(canGoBack() || recentBackPresses > 0);
   askBeforePromising();
 });
 document.addEventListener("keydown", handleShortcut);
 document.addEventListener("click", ignoreSecondTap, true);
+document.addEventListener("click", ignoreInactiveControl, true);
 
 // The event stream covers only the open game, so read the session again to find a game that was started in the chat.
 onResume(() => {

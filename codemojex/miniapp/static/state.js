@@ -41,6 +41,8 @@ const initial = {
   tips: false,
   /** The ids of the duels whose result the player has seen in the list of rivals. */
   seenDuels: /** @type {number[]} */ ([]),
+  /** The id of the latest race whose result the player has seen. */
+  seenRace: 0,
   /** The game and vote count at which the player dismissed the vote banner. The next vote shows it again. */
   dismissedVote: "",
   /** The id of the game in which the player dismissed the offer of a hint. */

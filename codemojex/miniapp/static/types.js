@@ -117,7 +117,7 @@
  * @property {{ name: string, you: boolean }[]} members
  * @property {number | null} game_id The open game.
  * @property {{ game_id: number, winner: string | null, won: boolean } | null} [last_race]
- *   The latest game, if it has ended since the player joined.
+ *   The game that ended last, if the player had joined by then. It stays while the next game is open.
  */
 
 /**

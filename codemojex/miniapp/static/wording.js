@@ -2,7 +2,7 @@
 
 import { isolate, levelName, symbolName, symbolNames, t } from "./i18n.js";
 
-/** @import { Duel, Ending, FriendResult, Game, Guess, Score } from "./types.js" */
+/** @import { Duel, Ending, FriendResult, Game, Guess, Room, Score } from "./types.js" */
 
 /** @param {Game} game */
 export function gameTitle(game) {
@@ -140,4 +140,10 @@ export function headline(game, ending) {
     default:
       return { emoji: "🏁", title: t("ended-other") };
   }
+}
+
+/** @param {NonNullable<Room["last_race"]>} race */
+export function raceResult({ winner, won }) {
+  if (won) return t("race-won");
+  return winner === null ? t("finished") : t("ended-winner", { name: isolate(winner) });
 }

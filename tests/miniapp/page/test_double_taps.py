@@ -31,6 +31,8 @@ pytestmark = pytest.mark.game(secret=SECRET, at=TUESDAY_NOON)
 # A second tap on one of these edits the draft again, which spends nothing.
 DRAFT_CONTROLS = ("board: .key", "board: .slot", f"board: {message_text('app-erase')}")
 DRAFT_EFFECTS = {"render", "web_app_trigger_haptic_feedback"}
+# Any other write needs a guarded control.
+HARMLESS_WRITES = re.compile(r"/(guesses|review|settings|reminder|share)$|^PUT api/friend-link$")
 
 
 @dataclass(frozen=True)
@@ -130,12 +132,14 @@ class Explorer:
 
     Attributes:
         effects: those of the first and of the second tap, by the control's name.
+        guarded: the names of the controls that ignore taps just after they have appeared.
     """
 
     def __init__(
         self, game: Game, api: Api, phone: NativePhone, finger: Finger, gap_ms: int, is_answered: bool
     ) -> None:
         self.effects: dict[str, tuple[list[str], list[str]]] = {}
+        self.guarded: set[str] = set()
         self._game, self._api, self._phone, self._finger = game, api, phone, finger
         self._gap_ms, self._is_answered = gap_ms, is_answered
         self._sheets: dict[str, str | None] = {}  # the sheet that each control has opened
@@ -169,6 +173,8 @@ class Explorer:
 
     async def _double_tap(self, name: str) -> None:
         point = await self._locate(name)
+        if await self._phone.page.evaluate("(name) => 'guarded' in probe.controls().get(name).dataset", name):
+            self.guarded.add(name)
         if not self._is_answered:
             await self._finger.holds_requests()
         first = await self._tap(point)
@@ -260,6 +266,13 @@ async def test_a_double_tap_on_any_button_acts_once(game, api, phone, finger, ga
         name: second
         for name, (_, second) in explorer.effects.items()
         if set(second) - (DRAFT_EFFECTS if name in DRAFT_CONTROLS else set())
+    } == {}
+    assert {
+        name: effect
+        for name, (first, _) in explorer.effects.items()
+        for effect in first
+        if effect.startswith(("POST", "PUT", "DELETE"))
+        and not (name in explorer.guarded or HARMLESS_WRITES.search(effect))
     } == {}
     places = {name.partition(":")[0] for name in explorer.effects}
     assert places == all_sheets() | {"board", "ending", "room", "problem"}

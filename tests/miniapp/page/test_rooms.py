@@ -8,17 +8,12 @@ from playwright.async_api import expect
 from tests.miniapp.page.app import FAR, SECRET
 from tests.miniapp.page.devices import SMALL_DARK, SMALL_LIGHT, on
 from tests.miniapp.page.gateway import gateway, visitor
+from tests.miniapp.page.rooms import room_of
 from tests.support.wording import message_text
 
 __all__ = ["gateway", "visitor"]
 
 pytestmark = pytest.mark.game(secret=SECRET)
-
-
-async def room_of(game, api, owner: str, member: str) -> str:
-    code = (await api.ok(await game.person(owner), "PUT", "api/room"))["room"]["code"]
-    await api.ok(await game.person(member), "POST", f"api/rooms/{code}/members")
-    return code
 
 
 @on(SMALL_LIGHT)
@@ -76,6 +71,44 @@ async def test_the_lobby_shows_the_result_of_a_race_that_ended_while_the_app_was
     await app.cracks(SECRET)
     await app.switches_to(message_text("app-race"))
     await app.reads(message_text("app-race-won"))
+
+
+@on(SMALL_LIGHT)
+async def test_the_next_races_board_and_the_lobby_show_a_result_that_the_player_missed(game, api, visitor):
+    await room_of(game, api, "Bo", "Ada")
+    await (await game.person("Bo")).says("/new", SECRET, "/new")
+    result, banner = message_text("app-ended-winner", name="Bo"), visitor.page.locator(".banner")
+
+    app = await visitor.opens()
+
+    await expect(banner).to_contain_text(result)
+    await app.check("room-7-missed-result")
+    await app.taps(message_text("app-rivals-open"))
+    await expect(app.title).to_have_text(result)
+    await app.taps(message_text("app-race-join"))
+    await app.shows("board")
+    await expect(banner).to_have_count(0)
+
+    app = await visitor.opens()
+    await expect(banner).to_have_count(0)
+    await app.switches_to(message_text("app-race"))
+    await app.reads(result)
+    await app.check("room-8-result-during-race")
+
+
+@on(SMALL_DARK)
+async def test_a_player_who_is_removed_during_a_race_is_told_so_in_the_lobby(game, api, visitor):
+    code = await room_of(game, api, "Bo", "Ada")
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    await bo.says("/new")
+    app = await visitor.opens()
+    await app.guesses(FAR)
+
+    await bo.says(f"/invite out {ada.id}")
+
+    await app.shows("room")
+    await app.reads(message_text("app-room-left", code=code))
+    await app.check("room-9-removed")
 
 
 async def test_a_reload_returns_to_the_lobby_or_to_the_game_that_followed_it(game, api, visitor):

@@ -71,6 +71,23 @@ async def test_a_newcomer_follows_the_marks_and_beats_a_friend(game, phones):
     await app.check("marks-3-won")
 
 
+@on(SMALL_DARK)
+async def test_a_hint_avoids_a_spot_that_was_just_locked_and_a_draft_must_follow_it(phones):
+    app = await (await phones.of("Ada")).launches()
+    await app.guesses("🍎🍌🍓🍇")  # every emoji is in the wrong spot, so a hint would reveal the first
+    await app.composes("🍌")
+
+    await app.slots.first.click(button="right")
+    await app.taps(message_text("app-hint"), message_text("app-hint-take"))
+
+    await app.has_draft("🍌🍎..")
+    await app.slots.nth(1).click(button="right")
+    await app.taps(message_text("app-erase"))
+    await app.composes("🍇🍎🍓")  # this fits the result
+    await expect(app.draft_check).to_contain_text("Can't be the code. 🍎 (apple) goes in spot 2.")
+    await app.check("check-4-hint")
+
+
 async def test_the_chats_setting_turns_the_check_off_and_the_apps_turns_it_on(game, phones):
     ada = await game.person("Ada")
     await ada.says("/new", "/settings check off")

@@ -31,10 +31,10 @@ window.probe = {
     return found;
   },
 
-  /** Scroll to a control, and return the point to tap. Return null while it is missing or covered. */
+  /** Scroll to a control, and return the point to tap. Return null while it is missing, inactive or covered. */
   locate(name) {
     const control = probe.controls().get(name);
-    if (!control) return null;
+    if (!control || control.matches("[data-guarded][aria-disabled]")) return null;
     if (control.localName === "dialog") return { x: innerWidth - 30, y: 12 }; // this is over the Menu button
     control.scrollIntoView({ block: "nearest" });
     const { left, top, width, height } = control.getBoundingClientRect();

@@ -122,3 +122,14 @@ export async function command(run) {
 export function call(method, path, body) {
   return retryBriefly(() => request(method, path, body));
 }
+
+/**
+ * Return an error handler for a write whose response may have been lost. It throws the error again, unless the event
+ * stream has shown that the write succeeded.
+ * @param {() => boolean} isDone
+ * @returns {(error: unknown) => null}
+ */
+export const unlessDone = (isDone) => (error) => {
+  if (error instanceof ApiError && error.transient && isDone()) return null;
+  throw error;
+};

@@ -1,10 +1,11 @@
 /** Start, switch and end games. */
 
 import { isolate, t } from "../i18n.js";
+import { ApiError } from "../net/api.js";
 import { haptic } from "../platform/telegram.js";
 import { state, update } from "../state.js";
-import { describeHint } from "../wording.js";
-import { call, command, toast } from "./feedback.js";
+import { call, command, isMaintenance, toast, unlessDone } from "./feedback.js";
+import { flushNotes } from "./notebook.js";
 import { open, receive, refreshSession, setCurrentGame } from "./sync.js";
 
 /** @import { GameOptions } from "../state.js" */
@@ -92,20 +93,36 @@ export function rematch(id, name) {
 
 /** @param {Game} game */
 export function giveUp({ id }) {
+  const isDone = () => Boolean(state.game?.ending || state.game?.vote?.voted);
   return command(async () => {
     update({ sheet: null });
-    receive((await call("POST", `api/games/${id}/give-up`)).game);
+    const response = await call("POST", `api/games/${id}/give-up`).catch(unlessDone(isDone));
+    if (response) receive(response.game);
   });
 }
 
-/** @param {Game} game */
+/**
+ * Take the next hint. `receive` shows it, whether the response or the event stream brings it first.
+ * @param {Game} game
+ */
 export function takeHint({ id, hints }) {
+  const isDone = () => (state.game?.hints.length ?? 0) > hints.length;
   return command(async () => {
     update({ sheet: null });
-    /** @type {{ game: Game }} */
-    const { game } = await call("PUT", `api/games/${id}/hints/${hints.length + 1}`);
-    receive(game);
-    haptic("success");
-    toast(describeHint(game, game.hints[hints.length] ?? ""));
+    await flushNotes(); // the server avoids the spots that the player has locked
+    const response = await call("PUT", `api/games/${id}/hints/${hints.length + 1}`)
+      .catch(unlessDone(isDone))
+      .catch(reportUnconfirmedHint);
+    if (response) receive(response.game);
   });
+}
+
+/**
+ * Do not advise trying again if the hint may have been given, because the player could then spend the next one too.
+ * @param {unknown} error Thrown again if the server has refused the hint.
+ */
+function reportUnconfirmedHint(error) {
+  if (!(error instanceof ApiError && error.transient) || error.limited || isMaintenance(error)) throw error;
+  haptic("warning");
+  toast(t("hint-unconfirmed"));
 }

@@ -3,7 +3,7 @@
 import { t } from "../i18n.js";
 import { completed, draftFrom, emptyDraft } from "../logic/draft.js";
 import { findGuess, ownGuesses, scored } from "../logic/snapshots.js";
-import { request } from "../net/api.js";
+import { ApiError, request } from "../net/api.js";
 import { resultWaitMs } from "../net/load.js";
 import { backOff, isLongLimit, retry } from "../net/retry.js";
 import { load, save } from "../platform/storage.js";
@@ -13,7 +13,7 @@ import { announce, shake } from "../ui/effects.js";
 import { refuse } from "./compose.js";
 import { isMaintenance, report, toast } from "./feedback.js";
 import { setDraft } from "./notebook.js";
-import { receive } from "./sync.js";
+import { reloadGame } from "./sync.js";
 
 /** @import { Outgoing } from "../logic/snapshots.js" */
 /** @import { Game } from "../types.js" */
@@ -60,7 +60,7 @@ export function submit() {
   deliver(guess);
 }
 
-/** Resend the guesses that were still unacknowledged when the page was last closed. */
+/** Resend the guesses that were still unacknowledged when the page was last closed or lost its access. */
 export function resumeSendingGuesses() {
   update({ outbox: load("outbox", []) });
   for (const guess of state.outbox) deliver(guess);
@@ -82,8 +82,9 @@ async function deliver(guess) {
     setOutbox(state.outbox.map((each) => (each.key === key ? { ...each, accepted: true } : each)));
     awaitResult(guess);
   } catch (error) {
-    discard(guess);
     update({ connection: "online" });
+    if (error instanceof ApiError && error.unidentified) return report(error); // the guess stays saved
+    discard(guess);
     if (state.game?.id !== gameId) return;
     setDraft(draftFrom(symbols, state.notes.locked));
     shake(".slots");
@@ -103,11 +104,7 @@ async function awaitResult(guess) {
     !findGuess(scored(state.game), guess.symbols);
   for (let attempt = 1; waiting(); attempt++) {
     await backOff(attempt, resultWaitMs(attempt));
-    if (waiting())
-      await request("GET", `api/games/${guess.gameId}`).then(
-        ({ game }) => receive(game),
-        () => {},
-      );
+    if (waiting()) await reloadGame(guess.gameId);
   }
   discard(guess);
 }

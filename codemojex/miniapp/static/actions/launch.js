@@ -39,6 +39,7 @@ export async function launch() {
     adoptSession(session);
     update({ toast: null, session, tips: session.learning && load("tips", true) });
     update({ seenDuels: load("seenDuels", []), dismissedHintOffer: load("dismissedHintOffer", 0) });
+    update({ seenRace: load("seenRace", 0) });
     if (wasForgotten(session)) return update({ problem: { kind: "forgotten" } });
     setRoom(session.room);
     resumeSavingNotes();
@@ -71,6 +72,8 @@ export function retryLaunch() {
 async function resumeAfterRefusal() {
   await call("GET", "api/session");
   update({ problem: null, toast: null });
+  resumeSavingNotes();
+  resumeSendingGuesses();
   connect();
 }
 

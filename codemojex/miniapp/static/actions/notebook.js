@@ -17,13 +17,15 @@ import { state, update } from "../state.js";
 /** @typedef {[gameId: number, notes: Notes, symbols: string[]]} Edit New notes, and the emojis whose note changed. */
 
 const SAVE_DELAY_MS = 500;
+const MAX_FLUSH_MS = 3000;
 const MAX_DRAFTS = 10;
 
 /** @type {Map<number, Edit>} The edits that the server has not confirmed, by game. */
 const unsaved = new Map();
 /** The open game's notes on the server, as far as the page knows. */
 let saved = state.notes;
-let saving = false;
+/** @type {Promise<void> | null} */
+let saving = null;
 
 /**
  * Load the draft and notes of a game that is being opened.
@@ -99,7 +101,7 @@ export function setNotes(notes) {
   setTimeout(saveNotes, SAVE_DELAY_MS);
 }
 
-/** Save the notes that were still unsaved when the page was last closed. */
+/** Save the notes that were still unsaved when the page was last closed or lost its access. */
 export function resumeSavingNotes() {
   for (const [gameId, notes, symbols] of load("notes", /** @type {Edit[]} */ ([]))) {
     // An edit that version 0.11.0 left in storage has no list of emojis.
@@ -108,22 +110,34 @@ export function resumeSavingNotes() {
   saveNotes();
 }
 
+/** Save the notes now. This gives up waiting after a few seconds, although the requests are still retried. */
+export function flushNotes() {
+  return Promise.race([saveNotes(), new Promise((resolve) => setTimeout(resolve, MAX_FLUSH_MS))]);
+}
+
 /** Send one request at a time, so that older notes cannot overwrite newer ones. */
-async function saveNotes() {
-  if (saving) return;
-  saving = true;
+function saveNotes() {
+  saving ??= sendEdits().finally(() => {
+    saving = null;
+  });
+  return saving;
+}
+
+async function sendEdits() {
   while (unsaved.size > 0) {
     for (const edit of [...unsaved.values()]) {
       const [gameId, notes, symbols] = edit;
       const path = `api/games/${gameId}/notes?only=${encodeURIComponent(symbols.join())}`;
-      await retry(() => request("PUT", path, notes)).catch((error) => {
-        // A refusal means that the player has lost access to the game, so its notes no longer matter.
+      try {
+        await retry(() => request("PUT", path, notes));
+      } catch (error) {
         if (!(error instanceof ApiError)) throw error;
-      });
+        if (error.unidentified) return; // the edits stay in local storage
+        // Any other refusal means that the player has lost access to the game, so its notes no longer matter.
+      }
       if (gameId === state.game?.id) saved = mergeNotes(saved, notes, symbols);
       if (unsaved.get(gameId) === edit) unsaved.delete(gameId);
       save("notes", [...unsaved.values()]);
     }
   }
-  saving = false;
 }

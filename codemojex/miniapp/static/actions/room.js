@@ -2,12 +2,13 @@
 
 import { t } from "../i18n.js";
 import { findRoomCode } from "../logic/room-code.js";
+import { save } from "../platform/storage.js";
 import { share } from "../platform/telegram.js";
 import { state, update } from "../state.js";
-import { call, command, toast } from "./feedback.js";
+import { call, command, toast, unlessDone } from "./feedback.js";
 import { enter } from "./games.js";
 import { askForMessages } from "./messages.js";
-import { connect, setRoom } from "./sync.js";
+import { connect, forgetRace, setRoom } from "./sync.js";
 
 /** @import { Room } from "../types.js" */
 
@@ -32,6 +33,7 @@ export const createRoom = () => command(async () => setRoom((await call("PUT", "
 export async function enterRoom(code) {
   /** @type {{ room: Room }} */
   const { room } = await call("POST", `api/rooms/${encodeURIComponent(code)}/members`);
+  forgetRace();
   setRoom(room);
   if (room.game_id === null) showRoom();
   else await enter("GET", `api/games/${room.game_id}`);
@@ -41,12 +43,28 @@ export async function enterRoom(code) {
 export function joinRoom(typed) {
   const code = findRoomCode(typed);
   if (!code) return toast(t("room-code-needed"));
-  forgetRace();
   command(() => enterRoom(code));
 }
 
 /** @param {string | undefined} level */
-export const startRace = (level) => command(() => enter("POST", "api/room/games", { level }));
+export function startRace(level) {
+  const hasStarted = () => Boolean(state.room?.game_id);
+  return command(() => enter("POST", "api/room/games", { level }).catch(unlessDone(hasStarted)));
+}
+
+/** @param {number} id A race whose result the next race's board need not repeat. */
+export function markRaceSeen(id) {
+  if (id <= state.seenRace) return;
+  save("seenRace", id);
+  update({ seenRace: id });
+}
+
+/** Record that the player can see a race's ending. Call this after each update. */
+export function trackSeenRace() {
+  const { game, problem, screen, sheet } = state;
+  if (screen === "ending" && game?.kind === "room" && !problem && !sheet && !document.hidden)
+    markRaceSeen(game.id);
+}
 
 /** @param {Room} room */
 export async function invite({ link }) {
@@ -56,17 +74,10 @@ export async function invite({ link }) {
 
 export function leaveRoom() {
   return command(async () => {
-    forgetRace();
-    await call("DELETE", "api/room");
+    await call("DELETE", "api/room").catch(unlessDone(() => state.room === null));
     setRoom(null);
+    forgetRace();
     update({ sheet: null });
     await enter("POST", "api/games", {});
   });
-}
-
-/** Stop following the room's game before leaving the room, because a former member may not see it. */
-function forgetRace() {
-  if (state.game?.kind !== "room") return;
-  update({ game: null, screen: "room" });
-  connect();
 }

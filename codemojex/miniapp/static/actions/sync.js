@@ -9,10 +9,10 @@ import { load, save } from "../platform/storage.js";
 import { haptic } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { announce, reducedMotion } from "../ui/effects.js";
-import { describeGuess, isVictory } from "../wording.js";
+import { describeGuess, describeHint, isVictory } from "../wording.js";
 import { adoptSession, forget } from "./account.js";
 import { loadReview, loadStats } from "./ending.js";
-import { call, explain, isMaintenance, reportIfFatal } from "./feedback.js";
+import { call, explain, isMaintenance, reportIfFatal, toast } from "./feedback.js";
 import { loadFriends } from "./friends.js";
 import { isSending } from "./guesses.js";
 import { lockHints, openNotebook, receiveNotes } from "./notebook.js";
@@ -20,6 +20,7 @@ import { lockHints, openNotebook, receiveNotes } from "./notebook.js";
 /** @import { Game, Room, Session } from "../types.js" */
 
 const FINAL_ROW_MS = 1200; // how long the last result stays on the board before the ending replaces it
+const RESULT_MS = 3000; // how long the ending of a shared game stays before the next game replaces it
 const NOTICEABLE_OUTAGE_MS = 3000;
 const LONG_OUTAGE_MS = 12_000;
 
@@ -27,6 +28,8 @@ const LONG_OUTAGE_MS = 12_000;
 let outageTimers = [];
 let closeStream = () => {};
 let latestRefresh = 0;
+/** Resolves once the player has had time to read the latest ending. */
+let resultRead = Promise.resolve();
 
 /**
  * Show a game.
@@ -63,12 +66,27 @@ export function connect() {
     },
     onError(error) {
       if (reportIfFatal(error)) return closeStream();
+      if (error.reason === "not_your_game" && state.game?.kind === "room") return loseRace();
       if (error.transient) return update({ connection: isMaintenance(error) ? "maintenance" : "offline" });
       update({ game: null, sheet: null, problem: { kind: "gone", detail: explain(error) } });
       // The game may be gone because the player's data was deleted.
       refreshSession(false);
     },
   });
+}
+
+/** Replace the race of a room that the player is no longer in with the lobby. The new stream reports any other room. */
+function loseRace() {
+  setRoom(null);
+  forgetRace();
+  update({ sheet: null });
+}
+
+/** Stop following the race of a room that the player has left, because a former member may not see it. */
+export function forgetRace() {
+  if (state.game?.kind !== "room") return;
+  update({ game: null, screen: "room" });
+  connect();
 }
 
 /** Measure an outage; call this after each update. A guess whose request hangs counts, although nothing has failed. */
@@ -94,7 +112,7 @@ export function receive(snapshot) {
   if (before?.id !== snapshot.id) return;
   const game = furthest(before, snapshot);
   update({ game });
-  if (game.hints.length > before.hints.length) lockHints(game, before.hints.length);
+  if (game.hint_positions.join() !== before.hint_positions.join()) showHint(game, before);
 
   const known = new Set(scored(before).map(({ id }) => id));
   const results = scored(game).filter(({ id }) => !known.has(id));
@@ -105,6 +123,24 @@ export function receive(snapshot) {
   }
   if (game.ending && !before.ending) finish(game, results.length > 0);
   else if (results.length > 0) haptic("light");
+}
+
+/**
+ * Lock and describe a new hint. Its sheet closes, because its button would now take the next hint.
+ * @param {Game} game
+ * @param {Game} before
+ */
+function showHint(game, before) {
+  const index = game.hint_positions.findIndex((spot, at) => spot !== before.hint_positions[at]);
+  lockHints(game, index);
+  if (state.sheet === "hint") update({ sheet: null });
+  haptic("success");
+  toast(
+    game.hints
+      .slice(index)
+      .map((symbol) => describeHint(game, symbol))
+      .join(" "),
+  );
 }
 
 /**
@@ -119,15 +155,39 @@ function finish(game, showFinalRow) {
   loadEnding(game);
   refreshSession(replaced);
 
-  // Pause before showing the ending screen, so that the player sees the last result. The pause also stops a double tap
-  // on Submit from hitting that screen's buttons, and gives a replacement game time to arrive.
-  const pauseMs = reducedMotion.matches ? FINAL_ROW_MS / 3 : FINAL_ROW_MS;
-  setTimeout(
-    () => {
-      if (state.game?.id !== game.id || state.screen !== "board") return;
-      update({ screen: "ending", celebrating: won, tips: state.tips && game.guesses.length === 0 });
-    },
-    showFinalRow || replaced ? pauseMs : 0,
+  // Pause before showing the ending screen, so that the player sees the last result. The pause also gives a replacement
+  // game time to arrive.
+  const pauseMs = showFinalRow || replaced ? FINAL_ROW_MS / (reducedMotion.matches ? 3 : 1) : 0;
+  setTimeout(() => {
+    if (state.game?.id !== game.id || state.screen !== "board") return;
+    update({ screen: "ending", celebrating: won, tips: state.tips && game.guesses.length === 0 });
+  }, pauseMs);
+  resultRead = new Promise((resolve) => setTimeout(resolve, pauseMs + RESULT_MS));
+}
+
+/**
+ * Switch to a game that was started elsewhere. If it is the next game of the room or group on the screen, first show
+ * how the previous one ended, which a page that was offline does not know yet.
+ * @param {Game} next
+ */
+async function followGame(next) {
+  const shown = state.game;
+  if (shown?.kind === next.kind && ["room", "group"].includes(next.kind) && state.screen !== "room") {
+    if (!shown.ending) await reloadGame(shown.id);
+    await resultRead;
+    if (state.game?.id !== shown.id) return;
+  }
+  open(next);
+}
+
+/**
+ * Ask for a snapshot instead of waiting for the stream. A failure is ignored, because the stream reports it.
+ * @param {number} id
+ */
+export function reloadGame(id) {
+  return request("GET", `api/games/${id}`).then(
+    ({ game }) => receive(game),
+    () => {},
   );
 }
 
@@ -172,12 +232,14 @@ function receiveRoom(room) {
   if (room.game_id === null || room.game_id === before.game_id || room.game_id === state.game?.id) return;
   announce(t("race-started"));
   // Open the room's new game, unless the player is in the middle of another game. That player sees a banner instead.
-  if (state.screen === "room" || state.game?.kind === "room") {
-    call("GET", `api/games/${room.game_id}`).then(
-      ({ game }) => open(game),
-      () => {},
-    );
-  }
+  const isWaiting = () => state.screen === "room" || state.game?.kind === "room";
+  if (!isWaiting()) return;
+  call("GET", `api/games/${room.game_id}`).then(
+    ({ game }) => {
+      if (isWaiting()) followGame(game);
+    },
+    () => {},
+  );
 }
 
 /**
@@ -196,7 +258,7 @@ export async function refreshSession(follow) {
   const { game } = session;
   const started = game && !game.ending && game.id !== state.session?.game?.id && game.id !== viewing;
   update({ session });
-  if (follow && started && viewing === state.game?.id && !state.busy) open(game);
+  if (follow && started && viewing === state.game?.id && !state.busy) followGame(game);
 }
 
 /**

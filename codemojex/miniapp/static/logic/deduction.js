@@ -44,3 +44,15 @@ export function isStuck({ guesses, hints, playing }) {
   const wasted = guesses.filter(({ symbols }, index) => findContradiction(symbols, guesses.slice(0, index)));
   return playing && hints.length === 0 && wasted.length >= CONTRADICTIONS_BEFORE_OFFER;
 }
+
+/**
+ * Return a hinted emoji that the draft lacks, or holds in another spot than the hint revealed.
+ * @param {string[]} draft
+ * @param {Pick<Game, "hints" | "hint_positions">} game
+ */
+export function findBrokenHint(draft, { hints, hint_positions: positions }) {
+  return hints.find((symbol, index) => {
+    const spot = positions[index];
+    return spot ? draft[spot - 1] !== symbol : !draft.includes(symbol);
+  });
+}

@@ -23,6 +23,8 @@ export class ApiError extends Error {
     this.limited = status === 429;
     /** Whether the server has no room for this player yet. */
     this.full = reason === "server_full";
+    /** Whether the server could not tell who the player is. The request can succeed later, as after a new launch. */
+    this.unidentified = status === 401 || reason === "member_unrecognized";
     /** Whether the request should be sent again. A proxy's own 403 or 404 says nothing about the game. */
     this.transient = reason === "unreachable" || [0, 408, 429].includes(status) || status >= 500;
   }

@@ -30,7 +30,7 @@ export function ignoreSecondTap(tap) {
     const isDeliberate =
       control === previous.control
         ? control?.hasAttribute("data-repeats")
-        : isNear(boxes.get(control), previous.boxes.get(control), PRESS_ANIMATION_PX);
+        : hasStayed(previous.boxes.get(control), boxes.get(control));
     if (!isDeliberate) {
       tap.preventDefault();
       tap.stopPropagation();
@@ -41,6 +41,9 @@ export function ignoreSecondTap(tap) {
 
 /** @type {(one: Point | undefined, other: Point | undefined, px: number) => boolean | undefined} */
 const isNear = (one, other, px) => one && other && Math.hypot(one.x - other.x, one.y - other.y) < px;
+
+/** @type {(before: Point | undefined, after: Point | undefined) => boolean | undefined} */
+export const hasStayed = (before, after) => isNear(before, after, PRESS_ANIMATION_PX);
 
 /**
  * Return the box of each control that no sheet covers.

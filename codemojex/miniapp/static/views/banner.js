@@ -4,10 +4,13 @@ import { isInGroup, playInChat } from "../actions/chat.js";
 import { rivalNews, showRivals } from "../actions/friends.js";
 import { giveUp, resume } from "../actions/games.js";
 import { isSending } from "../actions/guesses.js";
+import { markRaceSeen } from "../actions/room.js";
 import { t } from "../i18n.js";
 import { close } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
+import { guarded } from "../ui/new-controls.js";
+import { raceResult } from "../wording.js";
 import { button, iconButton } from "./controls.js";
 import { rivalHeadline } from "./duel.js";
 import { compareOffer } from "./friends.js";
@@ -35,8 +38,18 @@ export function banner() {
       "div.banner",
       {},
       h("p", {}, t("vote", { votes, needed })),
-      !voted && game.guesses.length > 0 && button("quiet", t("give-up"), () => giveUp(game)),
+      !voted && game.guesses.length > 0 && guarded(button("quiet", t("give-up"), () => giveUp(game))),
       iconButton("close", t("close"), () => update({ dismissedVote: tally })),
+    );
+  }
+  const last = room?.last_race;
+  if (race === game.id && last && last.game_id > state.seenRace && game.guesses.length === 0) {
+    return h(
+      "div.banner",
+      { key: "last-race" },
+      h("p", {}, h("b", {}, `${t("race-last")}: `), raceResult(last)),
+      guarded(button("quiet", t("rivals-open"), () => resume(last.game_id))),
+      iconButton("close", t("close"), () => markRaceSeen(last.game_id)),
     );
   }
   if (inviter && game.kind === "daily" && screen === "board" && !state.offerDismissed) {
@@ -79,5 +92,5 @@ function outage() {
  * @param {() => void} onclick
  */
 function view(text, label, onclick) {
-  return h("div.banner", {}, h("p", {}, text), button("quiet", label, onclick));
+  return h("div.banner", {}, h("p", {}, text), guarded(button("quiet", label, onclick)));
 }

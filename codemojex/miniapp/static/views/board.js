@@ -5,6 +5,7 @@ import { canGuess } from "../actions/guesses.js";
 import { t } from "../i18n.js";
 import { msUntil } from "../net/api.js";
 import { h } from "../ui/dom.js";
+import { guarded } from "../ui/new-controls.js";
 import { gameTitle } from "../wording.js";
 import { composer } from "./composer.js";
 import { button, screenTitle } from "./controls.js";
@@ -32,7 +33,7 @@ function waiting({ closes_at: closesAt, day, ending, guesses, limit, playing }) 
   const hasClosed = day && closesAt && msUntil(closesAt) <= 0;
   if (ending || guesses.some(({ pending }) => pending) || (playing && !hasClosed)) return null;
   if (!day) return h("p.waiting", {}, guesses.length < limit ? t("ended-clock") : t("waiting"));
-  const next = button("primary", t("daily-play-new"), playDaily);
+  const next = guarded(button("primary", t("daily-play-new"), playDaily));
   return h("div.waiting", {}, h("p", {}, t("ended-day-over")), next);
 }
 

@@ -20,6 +20,7 @@ import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { gestures } from "../ui/gestures.js";
 import { icon } from "../ui/icons.js";
+import { guarded } from "../ui/new-controls.js";
 import { keyLetter } from "../ui/shortcuts.js";
 import { hintedSpot } from "../wording.js";
 import { emoji } from "./controls.js";
@@ -129,17 +130,19 @@ function toolbar(game, active) {
   return h(
     "div.toolbar",
     {},
-    h(
-      "button.tool",
-      {
-        id: "hint",
-        hidden: hasHints ? null : "",
-        class: offersHint(game) && "offered",
-        "aria-haspopup": "dialog",
-        onclick: () => showSheet("hint"),
-      },
-      icon("bulb"),
-      t("hint"),
+    guarded(
+      h(
+        "button.tool",
+        {
+          id: "hint",
+          hidden: hasHints ? null : "",
+          class: offersHint(game) && "offered",
+          "aria-haspopup": "dialog",
+          onclick: () => showSheet("hint"),
+        },
+        icon("bulb"),
+        t("hint"),
+      ),
     ),
     h(
       "button.tool",

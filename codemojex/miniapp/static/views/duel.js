@@ -5,6 +5,7 @@ import { allowMessages, awaitsRival } from "../actions/messages.js";
 import { isolate, t } from "../i18n.js";
 import { hasWriteAccess } from "../platform/telegram.js";
 import { h } from "../ui/dom.js";
+import { guarded } from "../ui/new-controls.js";
 import { duelVerdict } from "../wording.js";
 import { button, card, spoken } from "./controls.js";
 
@@ -82,7 +83,7 @@ export function rivalHeadline({ name, duel, turn }) {
 function nextMove({ name, game_id: id, turn }) {
   if (turn === "theirs") return h("p.muted.small", {}, t("rematch-pending", { name: isolate(name) }));
   const play = () => rematch(id, name);
-  return turn === "yours"
-    ? button("primary", t("rivals-play"), play)
-    : button("secondary", t("rematch"), play);
+  const control =
+    turn === "yours" ? button("primary", t("rivals-play"), play) : button("secondary", t("rematch"), play);
+  return guarded(control, `game ${id}`);
 }

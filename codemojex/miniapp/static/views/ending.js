@@ -8,6 +8,7 @@ import { isolate, levelName, symbolNames, t } from "../i18n.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { reducedMotion } from "../ui/effects.js";
+import { guarded } from "../ui/new-controls.js";
 import { headline, isVictory, winningGuessNumber } from "../wording.js";
 import { button, card, emoji, screenTitle } from "./controls.js";
 import { contestCard, dailyCard } from "./daily.js";
@@ -54,7 +55,7 @@ export function ending(game, result) {
       {},
       compareStep(result) && h("p.consent.muted.small.centered", {}, t("compare-about")),
       nextSteps(game, result).map(({ label, onclick }, index) =>
-        button(index ? "secondary" : "primary", label, onclick),
+        guarded(button(index ? "secondary" : "primary", label, onclick)),
       ),
     ),
     state.celebrating && !reducedMotion.matches && confetti(result.secret),

@@ -5,6 +5,7 @@ import { showSheet } from "../actions/navigation.js";
 import { isolate, t } from "../i18n.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
+import { guarded } from "../ui/new-controls.js";
 import { headToHead, winningGuessNumber } from "../wording.js";
 import { avatar, button, card, emoji, iconButton, menuItem, whenLoaded } from "./controls.js";
 import { playersChart } from "./daily.js";
@@ -19,15 +20,17 @@ const ENDING_ROWS = 5;
  * @param {Parameters<typeof compareWith>[0]} player
  */
 export function compareOffer(name, player) {
-  return h(
-    "button.item.offer",
-    { key: JSON.stringify(player), onclick: () => compareWith(player) },
-    emoji("🤝"),
+  return guarded(
     h(
-      "span.item-text",
-      {},
-      h("b", {}, t("compare", { name: isolate(name) })),
-      h("small", {}, t("compare-about")),
+      "button.item.offer",
+      { key: JSON.stringify(player), onclick: () => compareWith(player) },
+      emoji("🤝"),
+      h(
+        "span.item-text",
+        {},
+        h("b", {}, t("compare", { name: isolate(name) })),
+        h("small", {}, t("compare-about")),
+      ),
     ),
   );
 }
@@ -86,7 +89,11 @@ export function friendsSheet() {
       contactButton("secondary", t("compare-short"), name, () => compareWith({ key }));
     /** @param {Contact} contact */
     const dismiss = (contact) =>
-      iconButton("close", t("request-dismiss", { name: isolate(contact.name) }), () => removeFriend(contact));
+      guarded(
+        iconButton("close", t("request-dismiss", { name: isolate(contact.name) }), () =>
+          removeFriend(contact),
+        ),
+      );
     return [
       inviter && compareOffer(inviter.name, { token: inviter.token }),
       contactCard(t("friends-received"), t("compare-about"), received, compare, dismiss),
@@ -192,5 +199,5 @@ function contactCard(title, note, contacts, ...controls) {
  * @param {() => void} onclick
  */
 function contactButton(style, label, name, onclick) {
-  return h(`button.button.${style}`, { "aria-label": `${label}: ${isolate(name)}`, onclick }, label);
+  return guarded(h(`button.button.${style}`, { "aria-label": `${label}: ${isolate(name)}`, onclick }, label));
 }

@@ -23,7 +23,7 @@ const MAX_EMPTY_ROWS = 13;
 export function history(game) {
   const rows = rowsOf(game);
   const used = ownGuesses(game, state.outbox).length;
-  const { line, marked } = canGuess(game) ? checkDraft(rows) : {};
+  const { line, marked } = canGuess(game) ? checkDraft(rows, game) : {};
   const emptyRows = Array.from({ length: Math.min(game.limit - used - 1, MAX_EMPTY_ROWS) }, () =>
     h(
       "div.row",

@@ -6,6 +6,8 @@ import { createRoom, invite, joinRoom, startRace } from "../actions/room.js";
 import { isolate, levelName, t } from "../i18n.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
+import { guarded } from "../ui/new-controls.js";
+import { raceResult } from "../wording.js";
 import { avatar, button, card, emoji, menuItem, screenTitle, segmented } from "./controls.js";
 
 /** @import { Room } from "../types.js" */
@@ -19,7 +21,7 @@ export function groupLobby() {
       screenTitle(isolate(state.session?.group?.title ?? "")),
       h("p.muted", {}, t("group-about")),
     ),
-    h("div.actions", {}, button("primary", t("start"), playInGroup)),
+    h("div.actions", {}, guarded(button("primary", t("start"), playInGroup))),
   ];
 }
 
@@ -33,7 +35,7 @@ function withoutRoom() {
       "div.scroll",
       {},
       h("div.hero", {}, emoji("🏁"), screenTitle(t("race-about")), h("p.muted", {}, t("room-about"))),
-      button("primary", t("room-create"), createRoom),
+      guarded(button("primary", t("room-create"), createRoom)),
       joinForm(),
     ),
   ];
@@ -93,16 +95,16 @@ function inRoom(room) {
       {},
       button(alone ? "primary" : "secondary", t("room-invite"), () => invite(room), "share"),
       race === null
-        ? button(alone ? "secondary" : "primary", t("start"), () => startRace(state.options.level))
-        : button("primary", t("race-join"), () => resume(race)),
+        ? guarded(button(alone ? "secondary" : "primary", t("start"), () => startRace(state.options.level)))
+        : guarded(button("primary", t("race-join"), () => resume(race))),
     ),
   ];
 }
 
 /** @param {NonNullable<Room["last_race"]>} result */
-function lastRace({ game_id: id, winner, won }) {
-  const loss = winner === null ? t("finished") : t("ended-winner", { name: isolate(winner) });
-  const detail = won ? t("race-won") : loss;
+function lastRace(result) {
+  const { game_id: id, won } = result;
+  const detail = raceResult(result);
   return h(
     "div.menu",
     {},

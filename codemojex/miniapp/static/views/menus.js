@@ -9,6 +9,7 @@ import { isolate, levelName, modeDescription, modeName, t, themeName } from "../
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
 import { icon } from "../ui/icons.js";
+import { guarded } from "../ui/new-controls.js";
 import { button, menuItem, segmented } from "./controls.js";
 import { rivalHeadline } from "./duel.js";
 
@@ -26,28 +27,34 @@ export function gamesMenu({ daily, group, game: latest, rivals }) {
     "div.menu",
     {},
     group &&
+      guarded(
+        menuItem({
+          symbol: "💬",
+          title: t("group"),
+          detail: isolate(group.title),
+          current: kind === "group",
+          onclick: () => (latest ? resume(latest.id) : playInGroup()),
+        }),
+      ),
+    guarded(
       menuItem({
-        symbol: "💬",
-        title: t("group"),
-        detail: isolate(group.title),
-        current: kind === "group",
-        onclick: () => (latest ? resume(latest.id) : playInGroup()),
+        symbol: "📅",
+        title: t("daily"),
+        detail: dailyStates[daily.state],
+        current: kind === "daily",
+        fresh: daily.state === "new",
+        onclick: playDaily,
       }),
-    menuItem({
-      symbol: "📅",
-      title: t("daily"),
-      detail: dailyStates[daily.state],
-      current: kind === "daily",
-      fresh: daily.state === "new",
-      onclick: playDaily,
-    }),
-    menuItem({
-      symbol: "🎯",
-      title: t("solo"),
-      detail: t("solo-about"),
-      current: kind === "solo" || kind === "challenge",
-      onclick: play,
-    }),
+    ),
+    guarded(
+      menuItem({
+        symbol: "🎯",
+        title: t("solo"),
+        detail: t("solo-about"),
+        current: kind === "solo" || kind === "challenge",
+        onclick: play,
+      }),
+    ),
     menuItem({ symbol: "🪜", title: t("change-level"), onclick: chooseLevel }),
     menuItem({
       symbol: "🏁",
@@ -79,13 +86,15 @@ export function levelsMenu({ levels, modes, themes }) {
       "div.menu",
       {},
       levels.map(({ name, places, keys }, index) =>
-        menuItem({
-          symbol: LEVEL_SYMBOLS[index] ?? "🧠",
-          title: levelName(name),
-          detail: t("level-size", { places, keys }),
-          current: name === options.level,
-          onclick: () => playWith({ ...options, level: name }),
-        }),
+        guarded(
+          menuItem({
+            symbol: LEVEL_SYMBOLS[index] ?? "🧠",
+            title: levelName(name),
+            detail: t("level-size", { places, keys }),
+            current: name === options.level,
+            onclick: () => playWith({ ...options, level: name }),
+          }),
+        ),
       ),
     ),
     h(
@@ -109,7 +118,7 @@ export function levelsMenu({ levels, modes, themes }) {
       h("h3", {}, t("mode")),
       segmented(t("mode"), modeChoices, options.mode, (mode) => update({ options: { ...options, mode } })),
       h("p.muted.small.centered", {}, options.mode && modeDescription(options.mode)),
-      button("primary", t("play"), () => playWith(options)),
+      guarded(button("primary", t("play"), () => playWith(options))),
     ),
   ];
 }

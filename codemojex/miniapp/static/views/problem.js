@@ -8,6 +8,7 @@ import { t } from "../i18n.js";
 import { canClose, close } from "../platform/telegram.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
+import { guarded } from "../ui/new-controls.js";
 import { button, emoji, screenTitle } from "./controls.js";
 
 /** @import { ProblemKind } from "../state.js" */
@@ -50,7 +51,10 @@ export function problem({ kind, detail = "" }) {
     h(
       "div.actions",
       {},
-      buttons.map(([label, onclick], index) => button(index ? "secondary" : "primary", label, onclick)),
+      buttons.map(([label, onclick], index) => {
+        const control = button(index ? "secondary" : "primary", label, onclick);
+        return onclick === play ? guarded(control) : control;
+      }),
     ),
   ];
 }

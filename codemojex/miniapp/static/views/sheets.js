@@ -8,6 +8,7 @@ import { leaveRoom } from "../actions/room.js";
 import { isolate, t } from "../i18n.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
+import { guarded } from "../ui/new-controls.js";
 import { describeHint } from "../wording.js";
 import { button, iconButton, toastView } from "./controls.js";
 import { rivalsList } from "./duel.js";
@@ -130,7 +131,7 @@ function hint(game) {
     game.hints_left > 0 && h("p", {}, t("hint-about")),
     h("p.muted", {}, t("hints-left", { n: game.hints_left })),
     game.hints_left > 0
-      ? button("primary", t("hint-take"), () => takeHint(game))
+      ? guarded(button("primary", t("hint-take"), () => takeHint(game)))
       : button("secondary", t("keep-playing"), closeSheet),
   ];
 }
@@ -141,5 +142,9 @@ function hint(game) {
  * @param {() => void} onclick
  */
 function confirm(text, label, onclick, cancelLabel = t("keep-playing")) {
-  return [h("p", {}, text), button("danger", label, onclick), button("secondary", cancelLabel, goBack)];
+  return [
+    h("p", {}, text),
+    guarded(button("danger", label, onclick)),
+    button("secondary", cancelLabel, goBack),
+  ];
 }

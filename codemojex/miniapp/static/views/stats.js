@@ -20,6 +20,7 @@ export function statsSheet() {
     const choose = (/** @type {string} */ statsLevel) => update({ statsLevel });
     return [
       figures(stats),
+      state.session?.group && h("p.muted.small.centered", {}, t("stats-without-groups")),
       card(
         choices.length > 1 ? t("stats-distribution") : chartTitle(level),
         choices.length > 1 && segmented(t("level"), choices, level ?? undefined, choose),

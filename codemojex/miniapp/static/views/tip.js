@@ -2,23 +2,24 @@
 
 import { dismissHintOffer, hideTips, offersHint } from "../actions/compose.js";
 import { t } from "../i18n.js";
-import { findContradiction, rescore } from "../logic/deduction.js";
+import { findBrokenHint, findContradiction, rescore } from "../logic/deduction.js";
 import { completed } from "../logic/draft.js";
 import { findGuess, ownGuesses, scored } from "../logic/snapshots.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
-import { explainResults } from "../wording.js";
+import { describeHint, explainResults } from "../wording.js";
 import { iconButton } from "./controls.js";
 
 /** @import { Game, Score } from "../types.js" */
 /** @import { Row } from "./history.js" */
 
 /**
- * Return the line that says whether the draft fits the results, and the row to mark. The line keeps its space while it
- * is empty, so that the draft does not move.
+ * Return the line that says whether the draft fits the results and the hints, and the row to mark. The line keeps its
+ * space while it is empty, so that the draft does not move.
  * @param {Row[]} rows
+ * @param {Game} game
  */
-export function checkDraft(rows) {
+export function checkDraft(rows, game) {
   const hasResult = rows.some(({ exact, points }) => exact !== null || points !== null);
   if (!hasResult || state.session?.checks_drafts === false) return {};
   const draft = completed(state.draft);
@@ -26,8 +27,11 @@ export function checkDraft(rows) {
   const tried = draft && earlier && findContradiction(draft, [earlier]);
   const marked = tried || (draft && findContradiction(draft, rows));
   const conclusion = !tried ? t("check-draft") : tried.number ? t("check-tried") : t("check-tried-group");
-  const reason = draft && marked && [h("b", {}, conclusion), ` ${explainContradiction(draft, marked)}`];
-  const sign = h("b.sign", { "aria-hidden": true }, marked ? "≠" : "✓");
+  const hinted = draft && findBrokenHint(draft, game);
+  const explanation =
+    draft && marked ? explainContradiction(draft, marked) : hinted && describeHint(game, hinted);
+  const reason = explanation ? [h("b", {}, conclusion), ` ${explanation}`] : null;
+  const sign = h("b.sign", { "aria-hidden": true }, reason ? "≠" : "✓");
   const verdict = draft && [sign, h("span", {}, reason ?? t("check-fits"))];
   return { marked, line: h("p.check", { id: "draft-check", "aria-live": "polite" }, verdict) };
 }

@@ -49,14 +49,14 @@ def _last_race(row: AnyRow) -> RaceResult | None:
 
 
 _RACE = games.alias("race")
-_SELECT_LATEST_GAME_ID = (
+_SELECT_LAST_CLOSED_GAME_ID = (
     select(games.c.id)
-    .where(games.c.room_id == rooms.c.id)
+    .where(games.c.room_id == rooms.c.id, games.c.closed_at.is_not(None))
     .order_by(games.c.id.desc())
     .limit(1)
     .correlate(rooms)
 )
-_IS_LAST_RACE = (_RACE.c.id == _SELECT_LATEST_GAME_ID.scalar_subquery()) & (
+_IS_LAST_RACE = (_RACE.c.id == _SELECT_LAST_CLOSED_GAME_ID.scalar_subquery()) & (
     _RACE.c.closed_at >= members.c.joined_at
 )
 _SELECT_OPEN_GAME_ID = select(games.c.id).where(games.c.room_id == rooms.c.id, games.c.state == IS_OPEN)

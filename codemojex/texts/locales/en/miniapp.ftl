@@ -154,6 +154,7 @@ app-hints-left =
        *[other] { $n } hints left.
     }
 app-hint-take = Reveal an emoji
+app-hint-unconfirmed = I couldn't confirm your hint. If it went through, it will appear once we reconnect.
 app-hint-given = { $symbol } ({ $name }) is in the code.
 app-hint-spot = { $symbol } ({ $name }) goes in spot { $spot }.
 app-give-up = Give up
@@ -355,6 +356,7 @@ app-stats-streak = Day streak
 app-stats-best = best: { $best }
 app-stats-distribution = Guesses per win
 app-stats-empty = Crack a code to start your chart.
+app-stats-without-groups = Group games aren't counted here.
 app-game-count =
     { $n ->
         [one] { $n } game

@@ -153,6 +153,7 @@ app-hints-left =
        *[other] Quedan { $n } pistas.
     }
 app-hint-take = Revelar un emoji
+app-hint-unconfirmed = No pude confirmar tu pista. Si se envió, aparecerá cuando vuelva la conexión.
 app-hint-given = { $symbol } ({ $name }) está en el código.
 app-hint-spot = { $symbol } ({ $name }) va en el lugar { $spot }.
 app-give-up = Rendirme
@@ -354,6 +355,7 @@ app-stats-streak = Racha
 app-stats-best = récord: { $best }
 app-stats-distribution = Intentos por victoria
 app-stats-empty = Descifra un código para estrenar tu gráfico.
+app-stats-without-groups = Las partidas en grupo no cuentan aquí.
 app-game-count =
     { $n ->
         [one] { $n } partida

@@ -153,6 +153,7 @@ app-hints-left =
        *[other] Restam { $n } dicas.
     }
 app-hint-take = Revelar um emoji
+app-hint-unconfirmed = Não consegui confirmar sua dica. Se ela foi enviada, vai aparecer quando a conexão voltar.
 app-hint-given = { $symbol } ({ $name }) está no código.
 app-hint-spot = { $symbol } ({ $name }) vai na posição { $spot }.
 app-give-up = Desistir
@@ -357,6 +358,7 @@ app-stats-streak = Sequência
 app-stats-best = recorde: { $best }
 app-stats-distribution = Palpites por vitória
 app-stats-empty = Decifre um código para estrear seu gráfico.
+app-stats-without-groups = As partidas em grupo não contam aqui.
 app-game-count =
     { $n ->
         [1] { $n } partida

@@ -155,6 +155,7 @@ app-hints-left =
        *[many] Осталось { $n } подсказок.
     }
 app-hint-take = Открыть эмодзи
+app-hint-unconfirmed = Не удалось подтвердить подсказку. Если запрос дошёл, она появится, когда связь вернётся.
 app-hint-given = { $symbol } ({ $name }) есть в коде.
 app-hint-spot = { $symbol } ({ $name }) стоит на месте { $spot }.
 app-give-up = Сдаться
@@ -371,6 +372,7 @@ app-stats-streak = Серия
 app-stats-best = рекорд: { $best }
 app-stats-distribution = Попыток до разгадки
 app-stats-empty = Разгадай код, и здесь появится график.
+app-stats-without-groups = Игры в группах здесь не учитываются.
 app-game-count =
     { $n ->
         [one] { $n } игра
