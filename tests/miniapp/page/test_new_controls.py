@@ -217,3 +217,21 @@ async def test_a_races_ending_stays_for_three_seconds_although_the_next_race_has
     await ada.clock.run_for(1)
     await ada.app.shows("board")
     await expect(ada.app.main).not_to_contain_text(message_text("app-race-last"))
+
+
+async def test_an_ending_that_was_opened_late_also_stays_for_three_seconds(game, api, opens):
+    await starts_race(game, api)
+    bo = await game.person("Bo")
+    await bo.says(SECRET)
+    ada = await opens("Ada", "room")
+    await ada.app.taps(message_text("app-race-last"))
+    await ada.app.shows("ending")
+
+    async with ada.page.expect_response("**/api/games/2") as next_race:
+        await bo.says("/new")
+    await (await next_race.value).finished()
+
+    await ada.clock.run_for(2999)
+    await ada.app.reads(message_text("app-ended-winner", name="Bo"))
+    await ada.clock.run_for(1)
+    await ada.app.shows("board")

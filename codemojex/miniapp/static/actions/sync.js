@@ -31,6 +31,9 @@ let latestRefresh = 0;
 /** Resolves once the player has had time to read the latest ending. */
 let resultRead = Promise.resolve();
 
+/** @type {(ms: number) => Promise<void>} */
+const delay = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+
 /**
  * Show a game.
  * @param {Game} game
@@ -43,8 +46,12 @@ export function open(game) {
     update({ game, stats: null, review: null, reminder: null, celebrating: false, onlyMine: false });
     openNotebook(game);
     connect();
-    if (game.ending) loadEnding(game);
-    else if (game.day && !state.session?.learning) loadFriends();
+    if (game.ending) {
+      resultRead = delay(RESULT_MS);
+      loadEnding(game);
+    } else if (game.day && !state.session?.learning) {
+      loadFriends();
+    }
   }
   update({ screen: state.game?.ending ? "ending" : "board" });
 }
@@ -162,7 +169,7 @@ function finish(game, showFinalRow) {
     if (state.game?.id !== game.id || state.screen !== "board") return;
     update({ screen: "ending", celebrating: won, tips: state.tips && game.guesses.length === 0 });
   }, pauseMs);
-  resultRead = new Promise((resolve) => setTimeout(resolve, pauseMs + RESULT_MS));
+  resultRead = delay(pauseMs + RESULT_MS);
 }
 
 /**
