@@ -102,7 +102,9 @@ async def test_a_game_can_be_played_with_a_keyboard_and_a_screen_reader(phones):
     await keyboard.press("Enter")
     await app.shows("ending")
     await expect(app.title).to_be_focused()
-    await tab_to(app.button(message_text("app-next-level", level=level_name("easy"))))
+    next_level = app.button(message_text("app-next-level", level=level_name("easy")))
+    await tab_to(next_level)
+    await expect(next_level).to_be_enabled()  # it has only just appeared
     await keyboard.press("Enter")
     await app.has_draft(".....")
 
