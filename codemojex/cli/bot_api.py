@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, TypeVar
 
 from codemojex.concurrency import runtime
+from codemojex.config.advice import api_url_mistake
 from codemojex.config.errors import CommandError
 from codemojex.config.settings import BadSettings, Settings
 
@@ -13,6 +14,13 @@ if TYPE_CHECKING:
     from telegram import Bot
 
 T = TypeVar("T")
+
+
+def explain_rejected_token(settings: Settings) -> str:
+    """Return the message for an `InvalidToken`, which a wrong TELEGRAM_API_URL also causes."""
+    if fix := api_url_mistake(settings.telegram_api_url):
+        return f"TELEGRAM_API_URL: the server does not know the bot at this address. To fix this, {fix}."
+    return "TELEGRAM_TOKEN: Telegram rejects this token. Ask @BotFather for the current one."
 
 
 def call_telegram(settings: Settings, call: Callable[[Bot], Awaitable[T]]) -> T:
@@ -40,9 +48,7 @@ def call_telegram(settings: Settings, call: Callable[[Bot], Awaitable[T]]) -> T:
     try:
         return runtime.run(run)
     except InvalidToken:
-        raise BadSettings(
-            "TELEGRAM_TOKEN: Telegram rejects this token. Ask @BotFather for the current one."
-        ) from None
+        raise BadSettings(explain_rejected_token(settings)) from None
     except BadRequest as error:
         if "webhook" not in error.message.lower():
             raise CommandError(f"Telegram rejected the request: {error.message}.") from None

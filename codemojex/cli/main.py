@@ -6,6 +6,7 @@ import contextlib
 import io
 import os
 import re
+import shlex
 import sys
 from functools import cache
 from importlib.metadata import version
@@ -110,11 +111,15 @@ def _error_message(error: Exception) -> str | None:
     from telegram.error import InvalidToken
 
     import emq
-    from codemojex.store.errors import StoreError
+    from codemojex.cli.bot_api import explain_rejected_token
+    from codemojex.config.settings import read_settings
+    from codemojex.store.errors import SchemaMissing, StoreError
 
     if isinstance(error, InvalidToken):
         # Do not show the library's own message, because it contains the token.
-        return "TELEGRAM_TOKEN: Telegram rejects this token. Ask @BotFather for the current one."
+        return explain_rejected_token(read_settings())
+    if isinstance(error, SchemaMissing):
+        return f"{_saved_games_prefix()}{error}{_setting_location_suffix(str(error))}"
     if isinstance(error, CommandError | EnvFileError | emq.EmqError | StoreError):
         return f"{error}{_setting_location_suffix(str(error))}"
     if isinstance(error, UnicodeEncodeError):
@@ -124,6 +129,24 @@ def _error_message(error: Exception) -> str | None:
     if isinstance(error, OSError) and error.errno is not None:
         return f"{error.strerror}: {error.filename}" if error.filename else f"{error.strerror}."
     return None
+
+
+def _saved_games_prefix() -> str:
+    """Return a prefix that says where `play` keeps its games, if it has any that were expected in the database."""
+    from codemojex.config.settings import read_settings
+    from codemojex.local.saved_games import SAVED_GAMES_FOLDER
+
+    try:
+        settings = read_settings()
+    except (CommandError, EnvFileError):  # `init` has not written them yet
+        return ""
+    folder = settings.home / SAVED_GAMES_FOLDER
+    if settings.database_url is not None or not os.path.isdir(folder):
+        return ""
+    return (
+        "`codemojex play` keeps its games apart from the bot's. To see them, run "
+        f"`CODEMOJEX_HOME={shlex.quote(str(folder))} codemojex console`. "
+    )
 
 
 def _setting_location_suffix(message: str) -> str:

@@ -10,7 +10,7 @@ import os
 import re
 import shlex
 from collections.abc import Iterator
-from difflib import get_close_matches
+from difflib import SequenceMatcher
 from pathlib import Path
 
 from codemojex.config.settings import VARIABLE_NAMES, BadSettings, Settings
@@ -18,7 +18,6 @@ from codemojex.config.sources import current_file, settings_file
 from codemojex.store import revision
 from codemojex.store.urls import database_url
 
-_MIN_SIMILARITY = 0.85
 # The Dockerfiles create this file. Other containers, such as a developer's, may be kept like a machine.
 _IMAGE_MARKER = Path("/etc/codemojex-image")
 _MOUNT_TABLE = Path("/proc/self/mounts")
@@ -68,14 +67,24 @@ def _refuse_misspelt_location(settings: Settings) -> None:
     if "codemojex_home" not in settings.model_fields_set:
         unset_names.append("CODEMOJEX_HOME")
     for name, place in _variables_with_values():
-        if name.upper() not in VARIABLE_NAMES and (
-            matches := get_close_matches(name.upper(), unset_names, 1, _MIN_SIMILARITY)
-        ):
+        matches = [each for each in unset_names if _is_slip(name.upper(), each)]
+        if matches and name.upper() not in VARIABLE_NAMES:
             raise BadSettings(
                 f"{name} in {place} looks like a misspelling of {matches[0]}, so no new database was created in "
                 f"{settings.home}. Correct the name. If it belongs to another program, remove it until the database "
                 "has been created."
             )
+
+
+def _is_slip(name: str, intended_name: str) -> bool:
+    """Return whether a name has one wrong letter, two swapped letters, or up to two missing or extra ones.
+
+    A looser rule would refuse the variables of other programs, such as DATABASE_USER and DATABASE_SSL.
+    """
+    shared_count = sum(
+        block.size for block in SequenceMatcher(None, name, intended_name).get_matching_blocks()
+    )
+    return len(name) + len(intended_name) - 2 * shared_count <= 2
 
 
 def _variables_with_values() -> Iterator[tuple[str, str]]:

@@ -55,7 +55,10 @@ async def test_other_commands_and_alerts_do_not_create_the_folders_of_an_unmount
     assert not home.parent.exists()
 
 
-@pytest.mark.parametrize("name", ["DATABSE_URL", "database_uri", "DATABASE_URL_FLIE", "CODEMOJEX_HOM"])
+@pytest.mark.parametrize(
+    "name",
+    ["DATABSE_URL", "DATBSE_URL", "DATABASE_ULR", "database_uri", "DATABASE_URL_FLIE", "CODEMOJEX_HOM"],
+)
 def test_misspelling_in_the_settings_file_is_refused_beside_an_empty_setting(home, tmp_path, name):
     (tmp_path / ".env").write_text(f"DATABASE_URL=\n{name}=hush\n")
 
@@ -71,6 +74,8 @@ def test_misspelling_in_the_settings_file_is_refused_beside_an_empty_setting(hom
         {},
         {"DATABSE_URL": ""},
         {"TEST_DATABASE_URL": "x", "CODEMOJEX_PORT": "1", "REDIS_ULR": "x"},
+        {"DATABASE_USER": "game", "DATABASE_SSL": "1", "DATABASE_URL_TEST": "x", "CODEMOJEX_HOST": "x"},
+        {"PG_DATABASE_URL": "x", "DATABASE_FILE": "x", "DATABASE_USER_FILE": "x"},
         {"CODEMOJEX_HOM": "x", "CODEMOJEX_HOME": "~/data"},
         {"CODEMOJEX_HOME": "~/.local/share/codemojex"},
         {"XDG_DATA_HOME": "{tmp_path}/new/share"},
@@ -103,3 +108,15 @@ def test_local_play_needs_neither_the_parent_folder_nor_correct_names(short_fold
     done = run_codemojex("play", home=short_folder, stdin="/help\n", **variables)
 
     assert done.returncode == 0, done.stderr
+
+
+@pytest.mark.slow
+def test_a_command_after_local_play_says_where_its_games_are(short_folder):
+    saved_games = short_folder / "play"
+    assert str(saved_games) not in run_codemojex("console", home=short_folder).stderr
+    run_codemojex("play", home=short_folder, stdin="/help\n")
+
+    refused = run_codemojex("console", home=short_folder)
+
+    assert refused.returncode == 1
+    assert f"CODEMOJEX_HOME={saved_games} codemojex console" in refused.stderr

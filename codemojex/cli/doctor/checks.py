@@ -23,7 +23,7 @@ from codemojex.cli.doctor.roles import process_notes
 from codemojex.cli.doctor.storage import LOST_DATA, check_data, check_right_database
 from codemojex.cli.doctor.support import check_queue_version, check_support
 from codemojex.cli.doctor.system import system_finding
-from codemojex.config.advice import OTHER_BOT_ADVICE
+from codemojex.config.advice import OTHER_BOT_ADVICE, api_url_mistake
 from codemojex.config.settings import (
     BadSettings,
     Settings,
@@ -271,7 +271,7 @@ async def _check_telegram(settings: Settings) -> list[Finding]:
     try:
         return await _bot_findings(bot, settings)
     except InvalidToken:
-        fix = "ask @BotFather for the current token"
+        fix = api_url_mistake(settings.telegram_api_url) or "ask @BotFather for the current token"
         return [Finding("telegram", Level.FAILED, "Telegram rejects the token", fix)]
     except TelegramError as error:
         fix = "check the network, TELEGRAM_PROXY and TELEGRAM_API_URL, and try again"

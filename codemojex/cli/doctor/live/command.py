@@ -16,6 +16,7 @@ from codemojex.cli.doctor.live.chat import CannotContinue, TrialChat
 from codemojex.cli.doctor.live.checks import Check, checks_for
 from codemojex.cli.doctor.live.transport import RecordingRequest
 from codemojex.concurrency import runtime
+from codemojex.config.advice import api_url_mistake
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.net.bot_api import describe_error
 from codemojex.process.connections import make_bot
@@ -76,7 +77,8 @@ async def check_live(settings: Settings, chat_id: int, report: Callable[[Finding
     except CannotContinue as error:
         report_redacted(Finding("telegram", Level.FAILED, error.reason, error.advice or _NETWORK_ADVICE))
     except InvalidToken:
-        advice = "ask @BotFather for the current token, and set TELEGRAM_TOKEN"
+        url_advice = api_url_mistake(settings.telegram_api_url)
+        advice = url_advice or "ask @BotFather for the current token, and set TELEGRAM_TOKEN"
         report(Finding("telegram", Level.FAILED, "the token was rejected", advice))
     except TelegramError as error:
         report_redacted(Finding("telegram", Level.FAILED, describe_error(error), _NETWORK_ADVICE))
