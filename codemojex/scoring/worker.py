@@ -2,7 +2,8 @@
 
 A batch is scored in one transaction, which skips the guesses that already have a score. A job may run again after a
 crash, an expired lease or a resent burst. If its guess already has a score, the job leaves that score unchanged, and is
-completed. A job's payload names the game and never contains its secret.
+completed. So is a job whose guess a restore has discarded.
+A job's payload names the game and never contains its secret.
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ from structlog.contextvars import bound_contextvars
 
 import emq
 from codemojex.concurrency.retry import Retry, should_log
+from codemojex.play.admission.guesses import is_guess_payload
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import outbox
 from codemojex.scoring.guess_lanes import GuessLanes
@@ -197,7 +199,11 @@ class ScoreWorker:
                 finally:
                     self._count(batch)
                     self._announce(batch.notices)
-                return {id: emq.Dead("no guess has this id") for id in batch.missing}
+                return {
+                    job.id: emq.Dead("not a guess job")
+                    for job in jobs
+                    if job.id in batch.missing and not is_guess_payload(job.payload)
+                }
             except _LeaseLost:
                 continue
             except StoreLocked:
@@ -237,8 +243,8 @@ class ScoreWorker:
         self.counts.already += len(batch.already_scored)
         self.counts.missing += len(batch.missing)
         if batch.missing:
-            log.error(
-                "dead-lettered jobs whose guesses are not in the database",
+            log.warning(
+                "skipped jobs whose guesses are not in the database",
                 event_key="scoring.guess_missing",
                 jobs=batch.missing,
             )

@@ -42,12 +42,12 @@ async def failed(stage: Stage, queue: str) -> int:
 @pytest.mark.parametrize(
     ("payload", "suffix", "why"),
     [
-        (b"\xff\xfe{not json", "", "no guess has this id"),
-        (b'{"v":1,"guess":"gone"}', "", "no guess has this id"),
+        (b"\xff\xfe{not json", "", "not a guess job"),
+        (b'{"v":1,"guess":"gone"}', "", "not a guess job"),
         (b"\x00garbage", ".notify", "not a notice job"),
         (b'{"v":1,"chat":"Ada"}', ".notify", "not a notice job"),
     ],
-    ids=["garbage", "a guess whose row is gone", "garbage notice", "invalid chat id"],
+    ids=["garbage", "a payload without a game", "garbage notice", "invalid chat id"],
 )
 @pytest.mark.timeout(180)
 async def test_invalid_job_is_dead_lettered_with_a_reason_and_blocks_no_other_job(

@@ -84,7 +84,8 @@ ADVICE = {
     "retention.deleted": "The event has a count per table. Raise the `*_KEPT_DAYS` settings to keep more.",
     "scoring.batch_split": "If it continues, look for the error with `codemojex queue dead QUEUE`.",
     "scoring.database_unavailable": _DATABASE,
-    "scoring.guess_missing": "If two deployments share a queue, give each its own `GUESS_QUEUE` and `NOTIFY_QUEUE`.",
+    "scoring.guess_missing": "Normal after a restore. "
+    "If two deployments share a queue, give each its own `GUESS_QUEUE` and `NOTIFY_QUEUE`.",
     "send.chat_failed": f"Other chats are unaffected. {_BUG}",
     "send.chat_locked": "End the transaction that holds the lock, often an idle `psql`. Other chats are unaffected.",
     "send.claim_expired": "The process or the database is overloaded. Give it more CPU.",

@@ -23,6 +23,7 @@ from codemojex.scoring.worker import ScoreWorker
 from codemojex.store import schema
 from codemojex.store.engine import Store
 from codemojex.upkeep import outage_notices
+from emq.queue.views import State
 from tests.play.makers import ADA, BO, WRONG, group, open_table
 from tests.scoring.parts import (
     FAST_RETRIES,
@@ -305,7 +306,7 @@ async def test_guess_enqueued_again_after_completion_is_not_scored_twice(store, 
         assert len(await rows(store, schema.notices)) == 1
 
 
-async def test_job_without_a_guess_is_dead_lettered_and_the_others_are_scored(store, real_server_url, queue):
+async def test_foreign_job_is_dead_lettered_and_the_others_are_scored(store, real_server_url, queue):
     table = await open_table(store)
     items = await admit_guesses(table, 2)
     async with await emq.connect(real_server_url) as conn:
@@ -324,6 +325,19 @@ async def test_job_without_a_guess_is_dead_lettered_and_the_others_are_scored(st
         assert all(row.scored_at is not None for row in await table.guesses())
         assert worker.counts.missing == 1
         assert [log["jobs"] for log in logs if log["event_key"] == "scoring.guess_missing"] == [[stray.id]]
+
+
+async def test_jobs_complete_if_a_restore_has_discarded_their_guesses(store, valkey_url, queue):
+    items = await admit_guesses(await open_table(store), 10)
+    await store.transact(lambda tx: tx.execute(schema.guesses.delete()))
+    async with await emq.connect(valkey_url) as conn:
+        await GuessLanes(conn, queue).enqueue_many(items)
+        worker = ScoreWorker(GuessLanes(conn, queue), store, lambda refs: None, emq.WorkerOptions())
+
+        async with running(worker):
+            await until(lambda: worker.counts.missing == len(items), "the worker has seen every job")
+
+        assert set(await conn.queue(queue).admin.states([job.id for job in items])) == {State.COMPLETED}
 
 
 async def test_bursts_enqueues_guesses_left_by_an_earlier_process(store, valkey_url, queue):
