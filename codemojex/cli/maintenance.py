@@ -31,14 +31,16 @@ def maintenance(
 
     A change takes effect within seconds. Outgoing messages are still sent and accepted guesses are still scored.
     """
-    from codemojex.store.deployment import maintenance_at, set_maintenance
+    from codemojex.store.deployment import end_maintenance, maintenance_at, set_maintenance
 
     def change(tx: Connection, now: datetime) -> tuple[datetime | None, bool]:
         old_since = maintenance_at(tx)
         new_since = {None: old_since, MaintenanceState.ON: old_since or now, MaintenanceState.OFF: None}[
             switch
         ]
-        if new_since != old_since:
+        if old_since and not new_since:
+            end_maintenance(tx, now)
+        elif new_since != old_since:
             set_maintenance(tx, new_since)
         return new_since, new_since != old_since
 

@@ -16,6 +16,7 @@ FAILED_UPDATES = "failed updates"
 UNSCORED_GUESSES = "unscored guesses"
 MISSING_REPLIES = "missing replies"
 FAILED_APP_REQUESTS = "failed app requests"
+OVERDUE_GAMES = "overdue games"
 
 
 class Level(StrEnum):

@@ -6,6 +6,7 @@ from datetime import datetime
 
 from sqlalchemy import Connection, case, exists, func, select, text
 
+from codemojex.store import monitor_state
 from codemojex.store.schema import deployment
 from codemojex.store.statements import upsert
 
@@ -116,6 +117,18 @@ def maintenance_at(tx: Connection) -> datetime | None:
 def set_maintenance(tx: Connection, since: datetime | None) -> None:
     """Turn maintenance mode on, or off if ``since`` is None."""
     _set_column(tx, "maintenance_at", since)
+
+
+def end_maintenance(tx: Connection, now: datetime) -> None:
+    """Turn maintenance mode off, and record the time for the checks."""
+    set_maintenance(tx, None)
+    monitor_state.write(tx, monitor_state.MAINTENANCE_END, now.isoformat())
+
+
+def maintenance_ended_at(tx: Connection) -> datetime | None:
+    """Return the time of the last `end_maintenance`, if any."""
+    text = monitor_state.read(tx, monitor_state.MAINTENANCE_END)
+    return datetime.fromisoformat(text) if text else None
 
 
 def verified_at(tx: Connection) -> datetime | None:

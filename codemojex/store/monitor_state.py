@@ -21,6 +21,8 @@ DAILY_CHECK = "daily check"
 """When the next daily check is due."""
 GUESS_COUNTS = "guess counts"
 """The numbers of stored and of recent guesses at the last daily check."""
+MAINTENANCE_END = "maintenance end"
+"""When maintenance mode was last turned off."""
 
 
 def read(tx: Connection, name: str) -> str:

@@ -91,6 +91,14 @@ groups:
         annotations:
           summary: Most of the latest players are not served
           description: "Run `codemojex doctor`, which gives the cause and the fix under `{{ $labels.check }}`."
+      - alert: GamesOverdue
+        expr: max(codemojex_check_failing{check="overdue games"}) == 1
+        for: 6m
+        labels:
+          severity: page
+        annotations:
+          summary: Games stay open after their time is up
+          description: "Run `codemojex doctor`, and check the bot's log for failed polls, deliveries or sweeps."
       - alert: MessagesLate
         expr: histogram_quantile(0.9, sum by (le) (rate(codemojex_message_age_seconds_bucket[5m]))) > 10
         for: 5m
@@ -210,7 +218,7 @@ groups:
           severity: ticket
         annotations:
           summary: Jobs refer to guesses that are not in the database
-          description: "If two deployments share a queue, give each deployment its own `GUESS_QUEUE` and `NOTIFY_QUEUE`."
+          description: "This is normal after a restore. If two deployments share a queue, give each deployment its own `GUESS_QUEUE` and `NOTIFY_QUEUE`."
       - alert: QueueForgot
         expr: sum(increase(codemojex_sweep_mended_total{what="guess"}[15m])) > 0
         for: 0m

@@ -24,6 +24,7 @@ from codemojex.monitoring.findings import (
     FAILED_APP_REQUESTS,
     FAILED_UPDATES,
     MISSING_REPLIES,
+    OVERDUE_GAMES,
     UNSCORED_GUESSES,
     Finding,
     Level,
@@ -136,7 +137,8 @@ _OUTCOME_CHECKS = (DIVERTED_UPDATES, FAILED_UPDATES, UNSCORED_GUESSES, MISSING_R
 def _findings(failing: str = "") -> list[Finding]:
     """Return the results of the checks, of which one may fail."""
     return [
-        Finding(name, Level.FAILED if name == failing else Level.OK, "") for name in _CHECKS + _OUTCOME_CHECKS
+        Finding(name, Level.FAILED if name == failing else Level.OK, "")
+        for name in (*_CHECKS, *_OUTCOME_CHECKS, OVERDUE_GAMES)
     ]
 
 
@@ -152,6 +154,7 @@ ALERT_TRIGGERS: dict[str, Trigger] = {
     "WebhookFailing": _set("findings", _findings("webhook")),
     "MiniAppUnreachable": _set("findings", _findings("mini app")),
     "PlayersUnserved": _set("findings", _findings(MISSING_REPLIES)),
+    "GamesOverdue": _set("findings", _findings(OVERDUE_GAMES)),
     "CertificateExpiring": _set("findings", _findings("certificate")),
     "MiniAppFailing": _miniapp_error("internal_error"),
     "MiniAppFull": _set("miniapp.services.hub.capacity", 1),

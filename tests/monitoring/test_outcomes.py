@@ -105,7 +105,7 @@ class Traffic:
         await self._store.transact(
             lambda tx: [tx.execute(table.insert(), rows) for table, rows in self._rows.items() if rows]
         )
-        findings = await check_outcomes(self._store, None, NOW)
+        findings = await check_outcomes(self._store, None, NOW, "UTC")
         return {each.what: each.seen for each in findings if each.level is not Level.OK}
 
 
@@ -208,4 +208,4 @@ async def test_a_new_process_excuses_a_backlog_only_if_its_role_has_no_older_one
     for _ in range(3):
         traffic.reply(300, is_sent=False)
     await traffic.problems()
-    assert {each.level for each in await check_outcomes(store, None, NOW)} == {Level.OK, level}
+    assert {each.level for each in await check_outcomes(store, None, NOW, "UTC")} == {Level.OK, level}

@@ -10,6 +10,7 @@ from sqlalchemy import Connection
 
 import emq
 from codemojex.monitoring.checks import bot_findings
+from codemojex.monitoring.checks.overdue_games import check_overdue_games
 from codemojex.monitoring.findings import (
     DIVERTED_UPDATES,
     FAILED_APP_REQUESTS,
@@ -29,20 +30,23 @@ from codemojex.store.heartbeats import ProcessState, Role
 from codemojex.telemetry.outcomes import Outcome, Shortfall, find_shortfall
 
 
-async def check_outcomes(store: Store, lanes: GuessLanes | None, now: datetime) -> list[Finding]:
+async def check_outcomes(store: Store, lanes: GuessLanes | None, now: datetime, tz: str) -> list[Finding]:
     """Return one finding for each check of outcomes. They read only what all processes share.
 
     Args:
         lanes: tell what an operator has paused. They are asked only if guesses are overdue.
+        tz: DAILY_TZ.
 
     Raises:
         StoreError: the database is unavailable.
     """
 
-    def read(tx: Connection) -> tuple[Outcomes, list[RoleStatus], bool, dict[str, Finding]]:
-        return Outcomes.read(tx, now), read_roles(tx), bool(maintenance_at(tx)), bot_findings.read(tx, now)
+    def read(tx: Connection) -> tuple[Outcomes, list[RoleStatus], bool, dict[str, Finding], Finding]:
+        roles = read_roles(tx)
+        overdue = check_overdue_games(tx, roles, now, tz)
+        return Outcomes.read(tx, now), roles, bool(maintenance_at(tx)), bot_findings.read(tx, now), overdue
 
-    outcomes, roles, is_in_maintenance, reported = await store.read(read)
+    outcomes, roles, is_in_maintenance, reported, overdue_games = await store.read(read)
 
     def judge(samples: Samples, counts: Callable[[Outcome], bool] = lambda _: True) -> Shortfall | None:
         for sample in samples:
@@ -73,6 +77,7 @@ async def check_outcomes(store: Store, lanes: GuessLanes | None, now: datetime) 
         report(MISSING_REPLIES, judge(outcomes.replies)),
         reported.get(FAILED_APP_REQUESTS) or shortfall_finding(FAILED_APP_REQUESTS, None),
         *filter(None, [reported.get("backups")]),  # another source reports this check while it passes
+        overdue_games,
     ]
 
 

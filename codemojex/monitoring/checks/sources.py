@@ -159,7 +159,7 @@ async def _read_outcomes(target: Target) -> Findings:
     now = target.clock() if target.clock else await target.read(lambda _, now: now)
     if target.bot_findings:
         await target.bot_findings.publish(now, target.latest.values())
-    return await check_outcomes(target.database, target.lanes, now)
+    return await check_outcomes(target.database, target.lanes, now, target.settings.daily_tz)
 
 
 def _judge_outcomes(_: Target, probe: Probe[Findings]) -> Findings:

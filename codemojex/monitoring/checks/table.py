@@ -16,6 +16,7 @@ from codemojex.monitoring.findings import (
     FAILED_APP_REQUESTS,
     FAILED_UPDATES,
     MISSING_REPLIES,
+    OVERDUE_GAMES,
     UNSCORED_GUESSES,
 )
 
@@ -143,6 +144,8 @@ CHECKS: dict[str, Check] = {
     UNSCORED_GUESSES: _outcome(*_SCORING),
     MISSING_REPLIES: _outcome(*_DATA, "notifier"),
     FAILED_APP_REQUESTS: _outcome(*_DATA),
+    # After an outage of Telegram, games are overdue until the bot has caught up, which can take five minutes.
+    OVERDUE_GAMES: _outcome(*_DATA, "bot", "webhook", DIVERTED_UPDATES, alert_after_s=360.0),
 }
 """The checks by name, with causes before their effects. The alert ledger stores these names."""
 

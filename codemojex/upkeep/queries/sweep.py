@@ -123,6 +123,12 @@ def games_to_settle(tx: Connection, cutoff: datetime, tz: str) -> list[int]:
     return sorted(set(tx.scalars(_SELECT_DUE_GAMES, params)))
 
 
+def any_expired_game(tx: Connection, cutoff: datetime, tz: str) -> bool:
+    """Return whether an open game had timed out or was past its day at ``cutoff``."""
+    params = {"cutoff": cutoff, "oldest_day": daily.oldest_day(cutoff, tz)}
+    return tx.scalar(_SELECT_AN_EXPIRED_GAME, params) is not None
+
+
 def games_ended_by(tx: Connection, guess_ids: Range) -> list[int]:
     """Return the ids of the open games that a guess in this range of ids should have ended.
 
@@ -155,12 +161,13 @@ _past_dailies = (
     .where(rooms.c.day < bindparam("oldest_day"))
     .subquery()
 )
-# For a plain UNION, SQLite 3.54 wants each part sorted, and reads all guesses in the order of their games.
-_SELECT_DUE_GAMES = union_all(
+_expired_games = (
     select(games.c.id).where(times_out_between(last=bindparam("cutoff"))),
     select(_past_dailies.c.id).where(_past_dailies.c.id.is_not(None)),
-    select(guesses.c.game_id).where(is_waiting(), _ENDS_ITS_GAME),
 )
+# For a plain UNION, SQLite 3.54 wants each part sorted, and reads all guesses in the order of their games.
+_SELECT_DUE_GAMES = union_all(*_expired_games, select(guesses.c.game_id).where(is_waiting(), _ENDS_ITS_GAME))
+_SELECT_AN_EXPIRED_GAME = union_all(*_expired_games).limit(1)
 _SELECT_GAMES_ENDED_IN_RANGE = select(guesses.c.game_id).where(in_range(guesses.c.id), _ENDS_ITS_GAME)
 _SELECT_LATEST_GUESS_ID = (
     select(guesses.c.id)

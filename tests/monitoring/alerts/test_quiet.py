@@ -152,7 +152,7 @@ SITUATIONS = {
 
 
 async def levels(scene):
-    findings = await check_outcomes(scene.parts.store, scene.parts.guess_lanes, scene.game.clock())
+    findings = await check_outcomes(scene.parts.store, scene.parts.guess_lanes, scene.game.clock(), "UTC")
     return {each.what: each.level for each in findings if each.level is not Level.OK}
 
 
