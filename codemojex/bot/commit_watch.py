@@ -16,18 +16,11 @@ FAILURE_EXPIRY_S = 90.0
 
 
 class CommitWatch:
-    """Tracks attempts to commit updates, which run one at a time. Times are monotonic seconds.
+    """Tracks attempts to commit updates, which run one at a time. Times are monotonic seconds."""
 
-    Args:
-        on_failure: is called whenever an attempt fails.
-    """
-
-    def __init__(
-        self, clock: Callable[[], float] = time.monotonic, on_failure: Callable[[], None] = lambda: None
-    ) -> None:
+    def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
         self.committed_at = -math.inf
         self._clock = clock
-        self._on_failure = on_failure
         self._first_attempt_at = 0.0
         self._failed_at = -math.inf
         self._in_flight = False
@@ -45,7 +38,6 @@ class CommitWatch:
             # Report only the type of an exception other than StoreError, because its message may quote a player.
             self._cause = str(error).rstrip(".") if isinstance(error, StoreError) else type(error).__name__
             self._failed_at = self._clock()
-            self._on_failure()
             raise
         else:
             self.committed_at, self._failed_at = self._clock(), -math.inf

@@ -32,7 +32,7 @@ from codemojex.bot.raw_updates import (
     RawUpdate,
     as_json,
     chat_of,
-    date_of,
+    dates_of,
     deduplication_key,
     is_id,
     ordering_keys,
@@ -139,7 +139,7 @@ class Intake:
             )
         if not valid_updates:
             return None
-        arrived_at, dates = time.monotonic(), [date for raw in valid_updates if (date := date_of(raw))]
+        arrived_at, dates = time.monotonic(), dates_of(valid_updates)
         if dates:
             confirm_time(self._clock, max(dates))
         async with self._lock:

@@ -14,7 +14,7 @@ import json
 import math
 import random
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from urllib.parse import urlencode
 
 import structlog
@@ -23,11 +23,13 @@ from telegram.error import Conflict, InvalidToken, TelegramError
 from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.failover import Handover
 from codemojex.bot.intake import Intake
-from codemojex.bot.raw_updates import RawUpdate
+from codemojex.bot.raw_updates import RawUpdate, dates_of
 from codemojex.concurrency.outages import OutageLog
 from codemojex.concurrency.retry import Retry, database_backoff, should_log, sleep_unless_stopped
 from codemojex.config.proxy import Proxy
+from codemojex.game.deadlines import CatchUp
 from codemojex.net.bot_api import AiohttpRequest, describe_error, retry_delay_s
+from codemojex.store.clock import machine_time, uptime_s
 from codemojex.store.engine import StoreDown
 
 log = structlog.get_logger(__name__)
@@ -41,6 +43,8 @@ ALLOWED_UPDATES = (
     "my_chat_member",
     "chat_member",
 )
+BATCH_SIZE = 100
+"""The most updates that Telegram returns from one poll."""
 
 
 class UpdateSource:
@@ -60,7 +64,7 @@ class UpdateSource:
         await self._request.shutdown()
 
     async def fetch(
-        self, offset: int | None, *, limit: int = 100, timeout_s: int | None = None
+        self, offset: int | None, *, limit: int = BATCH_SIZE, timeout_s: int | None = None
     ) -> Sequence[RawUpdate]:
         """Return the updates from ``offset`` on, which acknowledges all earlier ones.
 
@@ -114,7 +118,7 @@ class Poller:
     """Passes updates from Telegram to the intake in order, and acknowledges each only after its commit.
 
     Args:
-        on_failure: is called whenever a poll or a commit fails.
+        catch_up: is told of each batch and failure.
 
     Attributes:
         last_good_at: when `getUpdates` last succeeded, in monotonic seconds; None before the first success.
@@ -129,19 +133,19 @@ class Poller:
         source: UpdateSource,
         intake: Intake,
         handover: Handover | None = None,
-        on_failure: Callable[[], None] = lambda: None,
+        catch_up: CatchUp | None = None,
     ) -> None:
         self.last_good_at: float | None = None
         self.standby = False
         self.last_error = ""
-        self.commits = CommitWatch(on_failure=on_failure)
+        self.commits = CommitWatch()
         self.webhook_changes = 0
         self._polling_since: float | None = None  # when the current uninterrupted run of polling began
         self._conflicts, self._last_conflict_at = 0, float("-inf")
         self._source = source
         self._intake = intake
         self._handover = handover
-        self._on_failure = on_failure
+        self._catch_up = catch_up or CatchUp(0, uptime_s, machine_time)
         self._offset: int | None = None
         self._stop = asyncio.Event()
         self._poll_cancel_scope: asyncio.Timeout | None = None
@@ -150,8 +154,8 @@ class Poller:
 
     @property
     def is_listening(self) -> bool:
-        """Whether this process receives and commits updates."""
-        is_polling = self.last_good_at is not None and not (self.standby or self.last_error)
+        """Whether this process receives and commits updates. `CatchUp` decides whether a failure is a break."""
+        is_polling = self.last_good_at is not None and not self.standby
         return is_polling and not self._stop.is_set() and not self.commits.problem(time.monotonic())
 
     async def run(self) -> None:
@@ -206,6 +210,9 @@ class Poller:
             await self._back_off(error)
         else:
             self._record_success()
+            self._catch_up.record_backlog(len(batch) >= BATCH_SIZE)
+            if not batch:  # otherwise the poll has succeeded only once its batch is committed
+                self._catch_up.record_success()
             return batch
         return []
 
@@ -224,7 +231,8 @@ class Poller:
             # If no other process aborts a poll this long, the leader is gone.
             return math.ceil(_LEADER_AFTER_S)
         # The first poll does not wait for updates, so that a bot without traffic still becomes ready promptly.
-        return 0 if self.last_good_at is None else None
+        # Nor does a poll after a failure, which would otherwise seem to last until the next update.
+        return 0 if self.last_good_at is None or self.last_error else None
 
     async def _commit(self, batch: list[RawUpdate]) -> None:
         """Commit the batch, retrying for as long as the database is unavailable."""
@@ -236,7 +244,7 @@ class Poller:
             errors=StoreDown,
         )
         while True:
-            with outages, self.commits.attempt():
+            with outages, self.commits.attempt(), self._catch_up.committing(dates_of(batch)):
                 offset = await self._intake.handle(batch)
                 break
             if self._stop.is_set():
@@ -249,7 +257,9 @@ class Poller:
         if offset is not None and offset != self._offset:
             self._offset = offset
             self._stall_retry.succeeded()
+            self._catch_up.record_success()
             return
+        self._catch_up.record_failure()
         delay_s = self._stall_retry.next_s()
         self.last_error = "acknowledged updates keep arriving"
         if should_log(self._stall_retry.failures):
@@ -307,7 +317,7 @@ class Poller:
 
     async def _back_off(self, error: TelegramError, *, webhook_is_set: bool = False) -> None:
         """Wait for as long as Telegram asks, or with exponential backoff."""
-        self._on_failure()
+        self._catch_up.record_failure()
         delay_s = retry_delay_s(error, self._retry)
         self.last_error = describe_error(error)
         if should_log(self._retry.failures):

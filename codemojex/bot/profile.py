@@ -22,8 +22,8 @@ from codemojex.bot.descriptions import publish_description, publish_short_descri
 from codemojex.bot.handlers import command_table
 from codemojex.bot.menu_button import publish_menu_button
 from codemojex.bot.webhook import Webhook
-from codemojex.concurrency.retry import sleep_unless_stopped
-from codemojex.net.bot_api import describe_error
+from codemojex.concurrency.retry import Retry, sleep_unless_stopped
+from codemojex.net.bot_api import describe_error, retry_delay_s
 from codemojex.play.people.languages import DEFAULT, LANGUAGES
 from codemojex.store.engine import Store, StoreDown
 from codemojex.texts import texts_in
@@ -117,6 +117,7 @@ async def _delete_commands(bot: Bot, scope: BotCommandScope, language: str | Non
 
 
 _CHECK_INTERVAL_S = 20.0
+_INITIAL_BACKOFF_S = 1.0
 
 
 class ProfileMonitor:
@@ -143,14 +144,20 @@ class ProfileMonitor:
         Raises:
             InvalidToken: the token has been revoked.
         """
+        retry = Retry(_INITIAL_BACKOFF_S, _CHECK_INTERVAL_S)
         while not self._stop.is_set():
             try:
                 await self.check()
             except InvalidToken:
                 raise
-            except TelegramError:
+            except TelegramError as error:
                 self.pending = None  # the poller or the sender logs the cause
-            await sleep_unless_stopped(self._stop, _CHECK_INTERVAL_S)
+                # Expired games may be waiting for the news that a webhook's backlog has ended.
+                delay_s = retry_delay_s(error, retry)
+            else:
+                retry.succeeded()
+                delay_s = _CHECK_INTERVAL_S
+            await sleep_unless_stopped(self._stop, delay_s)
 
     def stop(self) -> None:
         """Make `run` return after the current check."""

@@ -12,6 +12,7 @@ import hmac
 import os
 import secrets
 import time
+from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
@@ -24,16 +25,18 @@ from telegram import Bot, WebhookInfo
 from telegram.error import InvalidToken, TelegramError
 
 from codemojex.bot.commit_watch import CommitWatch
-from codemojex.bot.polling import ALLOWED_UPDATES
-from codemojex.bot.raw_updates import MAX_BYTES, InvalidUpdate, RawUpdate, is_json, read_update
+from codemojex.bot.polling import ALLOWED_UPDATES, BATCH_SIZE
+from codemojex.bot.raw_updates import MAX_BYTES, InvalidUpdate, RawUpdate, dates_of, is_json, read_update
 from codemojex.concurrency.batcher import Batcher
 from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
 from codemojex.config.settings import WEBHOOK_SECRET_PATTERN, Settings
+from codemojex.game.deadlines import CatchUp
 from codemojex.net.bot_api import describe_error, retry_delay_s
 from codemojex.net.http_listener import Budget, HttpListener, read_body
 from codemojex.net.http_server import media_type
 from codemojex.net.open_files import file_shares
 from codemojex.net.webhook_challenge import CHALLENGE_HEADER, PROOF_HEADER, SECRET_FILE, SECRET_HEADER, prove
+from codemojex.store.clock import machine_time, uptime_s
 from codemojex.store.engine import StoreDown, is_general_outage
 
 log = structlog.get_logger(__name__)
@@ -60,7 +63,6 @@ def load_or_create_secret(path: Path) -> str:
         return new_secret
 
 
-_BATCH_SIZE = 100
 _TELEGRAM_MAX_CONNECTIONS = 100
 _MAX_IN_FLIGHT = 1_000
 _BODY_TIMEOUT_S = 15.0
@@ -68,6 +70,7 @@ _SHUTDOWN_TIMEOUT_S = 5
 _INITIAL_BACKOFF_S = 0.5
 _MAX_BACKOFF_S = 15.0
 _MAX_ERROR_AGE_S = 1_800.0
+_BURST_S = 5.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -137,7 +140,7 @@ class Webhook:
 
     Args:
         handle: commits a batch; `Intake.handle`.
-        on_failure: is called whenever a commit fails.
+        catch_up: is told of each batch and failure.
 
     Attributes:
         is_set: Telegram has accepted the webhook.
@@ -153,18 +156,20 @@ class Webhook:
         bot: Bot,
         handle: Callable[[Sequence[RawUpdate]], Awaitable[int | None]],
         address: WebhookAddress,
-        on_failure: Callable[[], None] = lambda: None,
+        catch_up: CatchUp | None = None,
     ) -> None:
         self.is_set = False
         self.last_good_at: float | None = None
         self.checked_at: float | None = None
         self.last_error = ""
-        self.commits = CommitWatch(on_failure=on_failure)
+        self.commits = CommitWatch()
         self.webhook_changes = 0
         self._bot = bot
         self._handle = handle
         self._address = address
-        self._batcher: Batcher[RawUpdate, None] = Batcher(self._commit, _BATCH_SIZE, is_general_outage)
+        self._catch_up = catch_up or CatchUp(0, uptime_s, machine_time)
+        self._arrival_times: deque[float] = deque(maxlen=BATCH_SIZE)
+        self._batcher: Batcher[RawUpdate, None] = Batcher(self._commit, BATCH_SIZE, is_general_outage)
         self._budget = Budget(file_shares().webhook, MAX_BYTES, _BODY_TIMEOUT_S)
         self._in_flight = 0
         self._registered_at = 0.0
@@ -173,9 +178,8 @@ class Webhook:
 
     @property
     def is_listening(self) -> bool:
-        """Whether this process receives and commits updates."""
-        is_reached = self.is_set and not self.last_error
-        return is_reached and not self._stop.is_set() and not self.commits.problem(time.monotonic())
+        """Whether this process receives and commits updates. `CatchUp` decides whether a failure is a break."""
+        return self.is_set and not self._stop.is_set() and not self.commits.problem(time.monotonic())
 
     async def run(self) -> None:
         """Listen, register the webhook, and serve until `stop` is called.
@@ -202,7 +206,7 @@ class Webhook:
         self._stop.set()
 
     async def compare(self, info: WebhookInfo) -> None:
-        """Register the webhook again if Telegram reports another one, and record any delivery failure.
+        """Register the webhook again if Telegram reports another one, and record any delivery failure or backlog.
 
         Args:
             info: the result of ``getWebhookInfo``.
@@ -224,6 +228,11 @@ class Webhook:
             return
         self.checked_at = time.monotonic()
         self.last_error = self._delivery_error(info)
+        self._catch_up.record_backlog(info.pending_update_count >= BATCH_SIZE)
+        if self.last_error:
+            self._catch_up.record_failure()
+        else:
+            self._catch_up.record_success()
         # A call of setWebhook by hand or by another program resets the limit. It is restored only while there is no
         # delivery error, because registering clears Telegram's record of that error.
         if not self.last_error and info.max_connections not in (None, _max_connections()):
@@ -276,6 +285,7 @@ class Webhook:
         if self._in_flight >= _MAX_IN_FLIGHT:
             raise web.HTTPServiceUnavailable(text="too many concurrent requests")
         self._in_flight += 1
+        self._record_arrival()
         try:
             await self._batcher.submit(await self._read(request))
         except StoreDown as error:
@@ -293,6 +303,14 @@ class Webhook:
         finally:
             self._in_flight -= 1
         return web.Response()
+
+    def _record_arrival(self) -> None:
+        """Take a burst of updates for the start of a backlog, until `compare` learns how many are waiting."""
+        now, times = time.monotonic(), self._arrival_times
+        times.append(now)
+        if len(times) == BATCH_SIZE and now - times[0] < _BURST_S:
+            self._catch_up.record_backlog(True)
+            times.clear()
 
     def _answer_challenge(self, challenge: str, received_secret: str | None) -> web.Response:
         """Prove to a check that it has reached this bot. The status says whether an update would be accepted."""
@@ -319,8 +337,9 @@ class Webhook:
             raise web.HTTPBadRequest(text=str(error)) from None
 
     async def _commit(self, batch: Sequence[RawUpdate]) -> list[None]:
-        with self.commits.attempt():
+        with self.commits.attempt(), self._catch_up.committing(dates_of(batch)):
             await self._handle(batch)
+        self._catch_up.record_success()
         self.last_good_at = time.monotonic()
         if self._warned_event_keys:
             self._warned_event_keys.clear()

@@ -204,12 +204,11 @@ def _bot_parts(
 def _build_entry(app: App, bot: Bot, intake: Intake, source: UpdateSource | None) -> Poller | Webhook:
     """Return the poller or the webhook, and make the endings of expired games depend on it."""
     catch_up = app.catch_up
-    on_failure = (lambda: None) if catch_up is None else catch_up.interrupt
     entry: Poller | Webhook
     if source is None:
-        entry = Webhook(bot, intake.handle, WebhookAddress.of(app.settings), on_failure)
+        entry = Webhook(bot, intake.handle, WebhookAddress.of(app.settings), catch_up)
     else:
-        entry = Poller(source, intake, Handover(app.queue.command, bot.id), on_failure)
+        entry = Poller(source, intake, Handover(app.queue.command, bot.id), catch_up)
     if catch_up is not None:
         period_s = WEBHOOK_CATCH_UP_S if source is None else POLLING_CATCH_UP_S
         catch_up.follow(lambda: entry.is_listening and intake.is_open, period_s)
@@ -249,7 +248,7 @@ def _build_rules(app: App) -> Rules:
         acts_per_second=settings.acts_per_second,
         key=settings.token().encode(),
         app_url=_button_url(app),
-        is_caught_up=(lambda: True) if app.catch_up is None else app.catch_up.is_done,
+        cutoff=(lambda now: now) if app.catch_up is None else app.catch_up.cutoff,
     )
 
 

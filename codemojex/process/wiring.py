@@ -103,7 +103,7 @@ class App:
         self.overrides = overrides
         self.clock = clock
         catches_up = overrides.catches_up and not overrides.simulated
-        self.catch_up = CatchUp(settings.sweep_seconds, uptime_s) if catches_up else None
+        self.catch_up = CatchUp(settings.sweep_seconds, uptime_s, clock) if catches_up else None
         self.notifier: Notifier | None = None
         self.sweeper: Sweeper | None = None
         self.watched = Parts(

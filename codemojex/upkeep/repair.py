@@ -73,7 +73,7 @@ async def repair(
     reconciler = Reconciler(store, lanes, wakeups, pending_refs.extend)
     intervals = SweepIntervals(after_s=0, tz=settings.daily_tz)
     # This process receives no messages, so it ends an expired game only when that is a day overdue.
-    catch_up = CatchUp(intervals.every_s, uptime_s)
+    catch_up = CatchUp(intervals.every_s, uptime_s, lambda: now)
     sweeper = Sweeper(
         store, lanes, pending_refs.extend, intervals, reconciler, lambda: now, catch_up=catch_up
     )

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 
 from codemojex.audit import audit
+from codemojex.bot.raw_updates import RawUpdate
 from codemojex.config.settings import Settings
 from codemojex.local.telegram import LocalTelegram, Person
 from codemojex.monitoring.queries import backlog
@@ -21,9 +24,12 @@ from codemojex.store.deployment import set_maintenance
 from codemojex.store.schema import AnyRow
 from codemojex.testing.clock import MovableClock
 from tests.support.statements import rows
-from tests.support.waiting import until
+from tests.support.waiting import WITHIN_S, until
 
 BOT, WORKER = Roles(bot=True, notifier=True), Roles(worker=True)
+SWEEP_INTERVAL_S, PROFILE_INTERVAL_S = 5, 20
+
+_stranger_ids = itertools.count(5_000_000)
 
 
 @dataclass
@@ -46,6 +52,7 @@ class Site:
 
     Attributes:
         uptime_s: what the processes' monotonic clock shows.
+        before_batch: runs when the bot has received a batch, before it processes it.
     """
 
     worker: Process
@@ -55,6 +62,7 @@ class Site:
         self.uptime_s = 0.0
         self.catch_up_s = 60 if settings.webhook_url is None else 150
         self.bot: Process | None = None
+        self.before_batch: Callable[[Sequence[RawUpdate]], Awaitable[None]] | None = None
 
     async def start(self, roles: Roles) -> Process:
         """Start a process. It sweeps before it has received any update, as a real one may."""
@@ -86,23 +94,51 @@ class Site:
         async with intake._lock:
             await intake._refresh_gate()
 
-    async def pass_time(self, seconds: float) -> None:
-        """Move the clocks, and let every running process sweep."""
+    def move_clocks(self, seconds: float) -> None:
         self.clock.forward(timedelta(seconds=seconds))
         self.uptime_s += seconds
+
+    async def pass_time(self, seconds: float) -> None:
+        """Move the clocks, and let every running process sweep."""
+        self.move_clocks(seconds)
         for process in filter(None, [self.worker, self.bot]):
             await process.app.sweeper.once()
 
     async def pass_deadline(self, game: AnyRow, by_s: float) -> None:
         await self.pass_time((game.closes_at - self.clock()).total_seconds() + by_s)
 
-    async def rest(self) -> None:
+    def read_slowly(self, updates_per_s: float) -> None:
+        """Make time pass while the bot reads updates, with the sweeps and checks of the webhook that would run."""
+
+        async def take_time(batch: Sequence[RawUpdate]) -> None:
+            started_s, seconds = self.uptime_s, len(batch) / updates_per_s
+            if started_s // PROFILE_INTERVAL_S < (started_s + seconds) // PROFILE_INTERVAL_S:
+                await self.bot.app.watched.bot.record.check()
+            if started_s // SWEEP_INTERVAL_S < (started_s + seconds) // SWEEP_INTERVAL_S:
+                await self.pass_time(seconds)
+            else:
+                self.move_clocks(seconds)
+
+        self.before_batch = take_time
+
+    def flood(self, kind: str, count: int) -> None:
+        """Queue ``count`` "messages" or "taps", each from a stranger in a group of their own."""
+        for id in itertools.islice(_stranger_ids, count):
+            sender = {"id": id, "is_bot": False, "first_name": "Stranger"}
+            chat = {"id": -id, "type": "group", "title": "Strangers"}
+            message = {"message_id": 1, "date": int(self.clock.unix()), "chat": chat, "from": sender}
+            tap = {"id": str(id), "from": sender, "chat_instance": "1", "data": "?", "message": message}
+            self.telegram.inject(
+                {"callback_query": tap} if kind == "taps" else {"message": message | {"text": "hello"}}
+            )
+
+    async def rest(self, within_s: float = WITHIN_S) -> None:
         async def is_idle() -> bool:
             return not self.telegram.pending() and not await self.worker.app.store.read(
                 lambda tx: backlog.has_pending_work(tx) or updates.held_updates(tx)
             )
 
-        await until(is_idle, "every update is answered")
+        await until(is_idle, "every update is answered", within_s=within_s)
 
     async def begin(self, person: Person, command: str, where=None) -> AnyRow:
         """Send a command that opens a game, and return the newest game."""

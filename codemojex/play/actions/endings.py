@@ -62,7 +62,7 @@ def give_up(
         raise NothingToGiveUp
     player = None if is_anonymous_admin else ctx.resume(game)
     if not game.takes_guesses(ctx.moved_at):
-        if ctx.may_overtake_guesses(room):
+        if ctx.may_overtake_guesses(room, game):
             raise NothingToGiveUp
     elif room.alone and not confirmed:
         return GiveUp.NEEDS_CONFIRMATION

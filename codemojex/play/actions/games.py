@@ -187,7 +187,7 @@ def game_in_play(ctx: Context, room: Room) -> GameView | None:
     Such a game is left open if a guess that was sent in time may still arrive.
     """
     game = ctx.running(room)
-    if game is None or game.takes_guesses(ctx.moved_at) or ctx.may_overtake_guesses(room):
+    if game is None or game.takes_guesses(ctx.moved_at) or ctx.may_overtake_guesses(room, game):
         return game
     _settle(ctx, game.id)
     return None

@@ -29,7 +29,7 @@ class Rules:
         acts_per_second: the rate limit on commands, from which the other limits derive; 0 disables them all.
         key: the HMAC key for `mark`; must be the same in all processes and across restarts.
         app_url: the Mini App's address, if buttons in chat should open it.
-        is_caught_up: returns whether the messages that an outage has delayed have arrived; see `deadlines.CatchUp`.
+        cutoff: takes the present time, and returns the time up to which messages have arrived; see `deadlines.CatchUp`.
     """
 
     limits: Limits
@@ -42,7 +42,7 @@ class Rules:
     acts_per_second: float = 0.0
     key: bytes = field(default_factory=lambda: secrets.token_bytes(32), repr=False)
     app_url: str | None = None
-    is_caught_up: Callable[[], bool] = lambda: True
+    cutoff: Callable[[datetime], datetime] = lambda now: now
 
     def mark(self, player_id: int) -> str:
         """Return the keyed hash that identifies a player after they are forgotten; see `pseudonyms`."""
