@@ -109,24 +109,27 @@ class Site:
 
     def read_slowly(self, updates_per_s: float) -> None:
         """Make time pass while the bot reads updates, with the sweeps and checks of the webhook that would run."""
+        origin = self.clock() - timedelta(seconds=self.uptime_s)
 
         async def take_time(batch: Sequence[RawUpdate]) -> None:
-            started_s, seconds = self.uptime_s, len(batch) / updates_per_s
-            if started_s // PROFILE_INTERVAL_S < (started_s + seconds) // PROFILE_INTERVAL_S:
+            started_s = self.uptime_s
+            self.uptime_s += len(batch) / updates_per_s
+            # The game's clock also runs by itself, so it is moved only as far as it has fallen behind.
+            self.clock.forward(max(timedelta(0), origin + timedelta(seconds=self.uptime_s) - self.clock()))
+            if started_s // PROFILE_INTERVAL_S < self.uptime_s // PROFILE_INTERVAL_S:
                 await self.bot.app.watched.bot.record.check()
-            if started_s // SWEEP_INTERVAL_S < (started_s + seconds) // SWEEP_INTERVAL_S:
-                await self.pass_time(seconds)
-            else:
-                self.move_clocks(seconds)
+            if started_s // SWEEP_INTERVAL_S < self.uptime_s // SWEEP_INTERVAL_S:
+                await self.pass_time(0)
 
         self.before_batch = take_time
 
     def flood(self, kind: str, count: int) -> None:
         """Queue ``count`` "messages" or "taps", each from a stranger in a group of their own."""
+        date = int(self.clock.unix())
         for id in itertools.islice(_stranger_ids, count):
             sender = {"id": id, "is_bot": False, "first_name": "Stranger"}
             chat = {"id": -id, "type": "group", "title": "Strangers"}
-            message = {"message_id": 1, "date": int(self.clock.unix()), "chat": chat, "from": sender}
+            message = {"message_id": 1, "date": date, "chat": chat, "from": sender}
             tap = {"id": str(id), "from": sender, "chat_instance": "1", "data": "?", "message": message}
             self.telegram.inject(
                 {"callback_query": tap} if kind == "taps" else {"message": message | {"text": "hello"}}

@@ -241,16 +241,16 @@ async def test_one_failed_poll_delays_nothing_on_a_quiet_bot(site):
 
 async def test_polls_that_fail_for_over_ten_seconds_delay_the_endings(site):
     game = await begin_with_a_miss(site, site.telegram.person("Ada"))
-    await site.pass_deadline(game, by_s=-1)
+    await site.pass_deadline(game, by_s=-8)
     poller, updates = site.bot.app.watched.bot.entry, site.telegram.world.updates
     await until(lambda: updates.held, "a poll waits")
     site.telegram.fail_next("getUpdates", status=502, times=1_000_000)
     updates.release_poll()
     await until(lambda: poller.last_error, "a poll fails")
 
-    await site.pass_time(5)
+    await site.pass_time(9)
     assert await site.state_of(game) == OPEN
-    await site.pass_time(6)
+    await site.pass_time(2)
     site.telegram.faults.heal()
     await until(lambda: not poller.last_error, "polling works again")
     await site.pass_time(0)
@@ -274,7 +274,7 @@ async def test_a_guess_typed_in_time_counts_behind_a_backlog(site, count, durati
     if outage:
         await site.stop_bot()
     site.flood(kind, count)
-    await ada.send(game.secret)
+    await ada.send(game.secret, at=game.closes_at - timedelta(seconds=1))
     if outage:
         await site.pass_time(20 * MINUTE_S)
     site.read_slowly(updates_per_s=count / duration_s)
@@ -326,7 +326,7 @@ async def test_a_guess_typed_in_time_counts_although_its_commit_is_slow_or_fails
         raise StoreDown("away")
 
     site.before_batch = fail_slowly
-    await ada.send(game.secret)
+    await ada.send(game.secret, at=game.closes_at - timedelta(seconds=1))
     await site.rest()
 
     assert await site.state_of(game) == ("cracked", ada.id)

@@ -7,6 +7,7 @@ import json
 from functools import partial
 
 from codemojex.play.admission import updates
+from codemojex.store.deployment import maintenance_ended_at
 from codemojex.store.engine import open_store
 from tests.play.makers import ADA, SECRET, T0, open_table
 from tests.support.commands import run_codemojex
@@ -78,6 +79,8 @@ async def test_operator_can_broadcast_toggle_maintenance_and_ban(sqlite_url, sho
     for words in (("maintenance",), ("maintenance", "on"), ("doctor",)):
         assert "on since" in await run_command(*words, code=int(words == ("doctor",)))
     assert "process the held messages" in await run_command("maintenance", "off")
+    assert await store.read(maintenance_ended_at)
+    await store.aclose()
 
     # Banning an unknown id prints a warning.
     assert "has not written" not in await run_command("player", "ban", str(ADA.id))
