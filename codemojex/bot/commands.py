@@ -70,6 +70,7 @@ class Command:
     takes_arguments: bool
     completions: Completions
     touches: Reach
+    after_guesses: bool
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -112,6 +113,7 @@ def command(
     open_to_banned: bool = False,
     takes_arguments: bool = True,
     completions: Completions | None = None,
+    after_guesses: bool = False,
 ) -> Callable[[Callback], Command]:
     """Declare the decorated function, in any module of `bot.handlers`, as the handler of ``/name``.
 
@@ -127,6 +129,8 @@ def command(
         open_to_banned: banned players may use the command in their private chat.
         takes_arguments: if False, any argument is refused.
         completions: groups of words for the terminal's tab completion, keyed by the arguments typed so far.
+        after_guesses: the function needs the outcome of the guesses that came before it, because it asks whether a game
+            is over or switches to another one. They are then scored first; see `lifecycle.outstanding`.
     """
     return partial(
         Command,
@@ -142,6 +146,7 @@ def command(
         takes_arguments=takes_arguments,
         completions=completions or {},
         touches=touches,
+        after_guesses=after_guesses,
     )
 
 

@@ -14,6 +14,7 @@ from codemojex.bot.handlers import command_table, handlers
 from codemojex.bot.raw_updates import (
     RawUpdate,
     as_typed_command,
+    chat_of,
     check_ids,
     command_name,
     kind_of,
@@ -23,6 +24,7 @@ from codemojex.bot.raw_updates import (
 )
 from codemojex.net.bot_api_fields import trim_update
 from codemojex.play.actions.touches import Touches
+from codemojex.texts.deep_links import pasted_code, pasted_payload
 
 
 class UpdateOutcome(StrEnum):
@@ -74,3 +76,11 @@ def touches_of(raw: RawUpdate) -> Touches:
         return Touches.OTHERS if command is None else command.touches_with(text.split()[1:])
     is_migration = any(name.startswith("migrate_") for name in part(raw, "message"))
     return Touches.OTHERS if is_migration else Touches.CHAT
+
+
+def runs_after_guesses(raw: RawUpdate) -> bool:
+    """Return whether the handler of an update needs the outcome of earlier guesses. A command declares that itself."""
+    is_private = chat_of(raw).get("type") == "private"
+    if (command := command_table().find(command_name(raw))) is not None:
+        return command.after_guesses and (is_private or command.in_groups is None)
+    return is_private and (pasted_code(text_of(raw)) or pasted_payload(text_of(raw))) is not None

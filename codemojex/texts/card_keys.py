@@ -55,7 +55,7 @@ def _player_rows(language: Language, view: CardView) -> Rows:
     )
     taps = {"card-last": Tap(game.id, ButtonAction.LAST, view.version)} if view.guesses else {}
     if len(view.hints) < hints.MAX_HINTS:
-        taps["card-hint"] = Tap(game.id, ButtonAction.HINT, None)
+        taps["card-hint"] = Tap(game.id, ButtonAction.HINT, len(view.hints))
     taps["card-more"] = Tap(game.id, ButtonAction.PAGE, _MENU_PAGE)
     return [
         *markup["inline_keyboard"],

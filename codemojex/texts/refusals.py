@@ -170,6 +170,7 @@ REFUSAL_RENDERERS: Mapping[str, Renderer] = MappingProxyType(
             "refused-vote-counted", refusal.votes, needed=refusal.needed
         ),
         "no_hints_left": lambda language, refusal: language.say("refused-no-hints-left", refusal.limit),
+        "hint_just_given": _fixed_message("refused-hint-just-given"),
         "bad_position": lambda language, refusal: language.say(
             "refused-bad-position", position=sanitize(refusal.position), places=refusal.places
         ),

@@ -20,6 +20,7 @@ _EXIT = "Read the process's last log lines. If it was killed without any, check 
 ADVICE = {
     "admins.lookup_failed": "The sender is treated as an ordinary member this time, and can try again.",
     "admins.lookup_timed_out": f"The senders are treated as ordinary members this time. {_NETWORK}",
+    "admission.scoring_failed": _BUG,
     "alert.send_failed": "`codemojex doctor` shows whether the bot can write to `OPERATOR_CHAT_ID`.",
     "backup.delete_failed": "Delete the file, or let the bot's user delete it.",
     "backup.failed": "`error` has the cause and the fix. Earlier backups are kept.",

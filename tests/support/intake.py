@@ -200,11 +200,11 @@ class IntakeHarness:
         [room] = await rows(self.store, schema.rooms, chat_id=chat)
         return (await self.games(room_id=room.id))[-1]
 
-    async def score(self) -> None:
+    async def score(self, *, settles: bool = True) -> None:
         """Score every queued guess and settle the games that end, as the worker does."""
         ids = [job.id for job in self.queued]
         scored = await self.store.transact(lambda tx: scores.score(tx, ids, self.now, emq.mint, tz="UTC"))
-        for game_id in scored.to_settle:
+        for game_id in scored.to_settle if settles else ():
             await self.store.transact(
                 lambda tx, game_id=game_id: settlement.settle(tx, game_id, self.now, emq.mint, tz=self.tz)
             )

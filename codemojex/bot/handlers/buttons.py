@@ -21,7 +21,7 @@ def handle_tap(turn: Turn) -> None:
     if tap.key is Key.PAGE:
         keyboard.turn_page(turn.ctx, tap.game_id, tap.version or 1)
     else:
-        hints.ask(turn.ctx, tap.game_id)
+        hints.tap(turn.ctx, tap.game_id, tap.version)
 
 
 def handlers() -> list[Handler]:

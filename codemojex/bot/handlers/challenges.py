@@ -25,7 +25,14 @@ def play_rematch(turn: Turn, game_id: int) -> None:
     _reply(turn, challenges.rematch(turn.ctx, game_id), retry_command=f"/rematch {game_id}")
 
 
-@command("rematch", touches=Touches.OTHERS, aliases=["rivals"], menu=Menu.HIDDEN, in_groups=only_in_private)
+@command(
+    "rematch",
+    touches=Touches.OTHERS,
+    aliases=["rivals"],
+    menu=Menu.HIDDEN,
+    in_groups=only_in_private,
+    after_guesses=True,
+)
 def rematch(turn: Turn) -> None:
     """Start a rematch against the opponent in the given game. Without a game id, list the player's rivals."""
     match turn.args:

@@ -12,7 +12,7 @@ from codemojex.texts.buttons import menu
 from codemojex.texts.markup import to_plain_text
 
 
-@command("coach", touches=Touches.CHAT, order=80, cost=coach.ask.cost)
+@command("coach", touches=Touches.CHAT, order=80, cost=coach.ask.cost, after_guesses=True)
 def ask_coach(turn: Turn) -> None:
     """Ask the coach for a tip or a review.
 

@@ -18,6 +18,7 @@ from codemojex.texts import times, zones
     menu=Menu.EVERYWHERE,
     order=20,
     in_groups=contests.answer_in_group,
+    after_guesses=True,
     completions={"": (("remind", "zone", "clock"),), "remind": (("usual", "off"),)},
 )
 def daily_(turn: Turn) -> None:

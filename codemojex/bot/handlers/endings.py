@@ -19,6 +19,7 @@ from codemojex.texts.buttons import menu
     order=90,
     senders=PERSON | ANONYMOUS,
     admins=AdminLookup.ALWAYS,
+    after_guesses=True,
 )
 def give_up(turn: Turn) -> None:
     """Give up, or vote to give up. Buttons pass ``yes``, ``no``, the game id, or ``yes`` and the game id."""
@@ -54,7 +55,15 @@ def give_up(turn: Turn) -> None:
         turn.show(turn.texts.given_up())
 
 
-@command("verify", touches=Touches.CHAT, menu=Menu.ADVANCED, order=160, senders=ANYONE, takes_arguments=False)
+@command(
+    "verify",
+    touches=Touches.CHAT,
+    menu=Menu.ADVANCED,
+    order=160,
+    senders=ANYONE,
+    takes_arguments=False,
+    after_guesses=True,
+)
 def verify(turn: Turn) -> None:
     """Prove that the last finished game's code never changed, and show the open game's commitment."""
     last_game = endings.last_game(turn.ctx)

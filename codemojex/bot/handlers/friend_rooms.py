@@ -19,7 +19,7 @@ _ROOM_SIZE = re.compile(r"0|[1-9][0-9]?")
 _PLAYER_ID = re.compile(r"[1-9][0-9]{0,15}")
 
 
-@command("invite", touches=Touches.OTHERS, order=100, in_groups=only_in_private)
+@command("invite", touches=Touches.OTHERS, order=100, in_groups=only_in_private, after_guesses=True)
 def invite(turn: Turn) -> None:
     """Show the player's room and its link, or ``start`` a game there.
 
@@ -50,7 +50,12 @@ def invite(turn: Turn) -> None:
 
 
 @command(
-    "join", touches=Touches.OTHERS, order=110, in_groups=contests.offer_to_join, cost=friend_rooms.join.cost
+    "join",
+    touches=Touches.OTHERS,
+    order=110,
+    in_groups=contests.offer_to_join,
+    cost=friend_rooms.join.cost,
+    after_guesses=True,
 )
 def join(turn: Turn) -> None:
     """Enter the room with the given code or link."""
@@ -59,7 +64,7 @@ def join(turn: Turn) -> None:
     enter(turn, pasted_code(" ".join(turn.args)) or pasted_code("".join(turn.args)) or turn.args[0])
 
 
-@command("leave", touches=Touches.OTHERS, order=120, in_groups=contests.offer_to_leave)
+@command("leave", touches=Touches.OTHERS, order=120, in_groups=contests.offer_to_leave, after_guesses=True)
 def leave(turn: Turn) -> None:
     """Leave the daily puzzle or the friends' room. The room's button passes ``room``, so it never pauses the daily."""
     result = friend_rooms.leave(turn.ctx, room_only=list(turn.words) == ["room"])

@@ -46,6 +46,7 @@ def _touches(arguments: Sequence[str]) -> Touches:
     menu=Menu.EVERYWHERE,
     order=10,
     admins=AdminLookup.IF_RESTRICTED,
+    after_guesses=True,
     completions={"": (tuple(Level), tuple(Mode), tuple(THEMES))},
 )
 def new(turn: Turn) -> None:

@@ -52,7 +52,7 @@ def _touches(arguments: Sequence[str]) -> Touches:
     return Touches.PLAYER if kind in ("", "daily") else Touches.CHAT
 
 
-@command("start", touches=_touches, menu=Menu.HIDDEN, senders=ANYONE, cost=_start_cost)
+@command("start", touches=_touches, menu=Menu.HIDDEN, senders=ANYONE, cost=_start_cost, after_guesses=True)
 def start(turn: Turn) -> None:
     """Greet the player or the group, or follow the deep link that the player opened."""
     payload = turn.args[0] if turn.args else ""

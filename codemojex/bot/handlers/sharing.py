@@ -19,7 +19,7 @@ from codemojex.texts.sharing import ShareFormat
 _GAME_ID_OR_DATE = re.compile(r"(?P<id>[1-9][0-9]{0,17})|[0-9]{4}-[0-9]{2}-[0-9]{2}")
 
 
-@command("share", touches=Touches.PLAYER, order=150)
+@command("share", touches=Touches.PLAYER, order=150, after_guesses=True)
 def share(turn: Turn) -> None:
     """Show a result with a button that sends it to a friend. The arguments are a format, and a game id or a date."""
     share_format: ShareFormat | None = None

@@ -112,6 +112,12 @@ class NoHintsLeft(GameRefused):
         self.limit = limit
 
 
+class HintJustGiven(GameRefused):
+    """A tap on Hint is the second half of a double tap."""
+
+    reason = "hint_just_given"
+
+
 class NothingToReview(GameRefused):
     """The coach reviews only finished games in which the player has guessed."""
 

@@ -35,6 +35,11 @@ MAX_HINTS: Final = 2
 
 _TICK: Final = timedelta(microseconds=1)  # the precision of a stored time
 _COLUMN_NAMES: Final = [(f"hint_symbol_{n}", f"hint_position_{n}") for n in range(1, MAX_HINTS + 1)]
+_SELECT_TIMES_ASKED: Final = (
+    select(hints.c.asked_at)
+    .where(is_seat(hints, bindparam("game"), bindparam("player")))
+    .order_by(hints.c.number)
+)
 _SELECT_OWN_GUESSES: Final = (
     select(guesses.c.symbols, guesses.c.admitted_at)
     .where(guesses.c.game_id == bindparam("game"), guesses.c.player_id == bindparam("player"))
@@ -177,6 +182,11 @@ def move_times(times: Iterable[datetime]) -> list[datetime]:
 def revealed_symbols(tx: Connection, game_id: int, player_id: int) -> list[RevealedSymbol]:
     """Return the hints that a player was given in a game, in order."""
     return list(_revealed_by_seat(tx, [(game_id, player_id)])[game_id, player_id])
+
+
+def times_asked(tx: Connection, game_id: int, player_id: int) -> Sequence[datetime]:
+    """Return when a player took each of their hints in a game, in order."""
+    return tx.scalars(_SELECT_TIMES_ASKED, {"game": game_id, "player": player_id}).all()
 
 
 def group_results(tx: Connection, group_games: Collection[GameView]) -> dict[int, list[VisibleResult]]:

@@ -44,7 +44,7 @@ class Tap(NamedTuple):
     Attributes:
         key: an action, or the zero-based index of a symbol on the game's keyboard.
         version: the version of the draft that the button edits, or None if several players share the button. For a page
-            button, the page number.
+            button, the page number. For Hint, the number of hints that its card shows; None on cards before 0.13.0.
         removes: the button removes its symbol from the draft. Adding and removing are separate so that both are
             idempotent.
     """

@@ -77,6 +77,7 @@ refused-bad-minutes = «{ $option }» no sirve como tiempo límite. Elige de { $
 
 ## Pistas y emojis fijados
 
+refused-hint-just-given = Acabas de recibir una pista. Toca otra vez si quieres otra.
 refused-no-hints-left =
     { $n ->
         [1] Ya usaste tu única pista en esta partida.
