@@ -73,6 +73,10 @@ class Call:
         text = self.request.query.get(name)
         return None if text is None else parse_id(name, text)
 
+    def confirmed_race(self) -> int | None:
+        """Return the id of the race that the player has agreed to leave, after a ``leaves_race`` error."""
+        return self.query_number("leave_race")
+
     def code(self) -> str:
         """Return the ``code`` path parameter, which identifies a room, a challenge or a friend.
 

@@ -8,7 +8,7 @@ from types import MappingProxyType
 
 from aiohttp import web
 
-from codemojex.game.refusals import GameRefused, GuessRefused, TooFast, TooManyRequests
+from codemojex.game.refusals import GameRefused, GuessRefused, LeavesRace, TooFast, TooManyRequests
 from codemojex.miniapp.responses import json_response
 from codemojex.texts.api_errors import error_message, refusal_message
 from codemojex.texts.language import Language
@@ -91,10 +91,11 @@ _RETRY_AFTER_S = {
 }
 
 
-def error_object(error: Rejection, language: Language) -> dict[str, str]:
+def error_object(error: Rejection, language: Language) -> dict[str, str | int]:
     """Return the JSON form of an error, with its message in ``language``."""
     if not isinstance(error, ApiError):
-        return {"reason": error.reason, "message": refusal_message(language, error)}
+        race = {"game_id": error.game_id} if isinstance(error, LeavesRace) else {}
+        return {"reason": error.reason, "message": refusal_message(language, error), **race}
     detail = {"detail": error.detail} if error.detail else {}
     return {
         "reason": error.reason,

@@ -11,6 +11,7 @@ from codemojex.play.outbox import payloads
 from codemojex.play.rooms.challenges import Challenge
 from codemojex.texts import scores
 from codemojex.texts.buttons import menu
+from codemojex.texts.deep_links import game_payload
 from codemojex.texts.language import TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
@@ -32,9 +33,16 @@ class ChallengeTexts(TextsMixin):
         """Ask the reader to finish their open game first."""
         return self._say("challenge-waits")
 
-    def start_challenge_button(self, command: str) -> dict[str, Any]:
-        """Return the button that starts a postponed challenge."""
-        return menu([(self._say("challenge-again"), command)])
+    def start_challenge_button(self, command: str, hidden_game_id: int | None = None) -> dict[str, Any]:
+        """Return the button that starts a postponed challenge.
+
+        Args:
+            hidden_game_id: the game to finish first, if its card does not follow. It then gets a button too.
+        """
+        start_row = [(self._say("challenge-again"), command)]
+        if hidden_game_id is None:
+            return menu(start_row)
+        return menu([(self._say("step-resume"), f"/start {game_payload(hidden_game_id)}")], start_row)
 
     def duel(self, data: payloads.Duel) -> Html:
         """Compare the two players' results. Notices written by version 0.1.0 lack the hint counts and the score."""

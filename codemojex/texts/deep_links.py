@@ -83,7 +83,12 @@ def parse_post_link(payload: str) -> PostLink | None:
 
 def room_link(bot: NamedBot, code: str, *, app: bool = False) -> str:
     """Return a link that joins the room with ``code``."""
-    return _link(bot, f"{_ROOM_PREFIX}{code}", app)
+    return _link(bot, room_payload(code), app)
+
+
+def room_payload(code: str) -> str:
+    """Return the ``/start`` payload that joins a room."""
+    return f"{_ROOM_PREFIX}{code}"
 
 
 def challenge_payload(code: str) -> str:

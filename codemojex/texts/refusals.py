@@ -189,6 +189,7 @@ REFUSAL_RENDERERS: Mapping[str, Renderer] = MappingProxyType(
         "admins_only": _fixed_message("refused-admins-only"),
         "opened_by_admins": _fixed_message("refused-opened-by-admins"),
         "room_not_yours": _fixed_message("refused-room-not-yours"),
+        "leaves_race": _fixed_message("refused-leaves-race"),
         "not_a_setting": _fixed_message("refused-not-a-setting"),
         "unknown_argument": _unknown_argument,
         "stale_draft": _fixed_message("refused-stale-draft"),

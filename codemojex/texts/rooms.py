@@ -7,7 +7,8 @@ from typing import Any
 
 from codemojex.play.rooms.members import Member
 from codemojex.play.rooms.rooms import Room
-from codemojex.texts.buttons import menu, share_url
+from codemojex.texts.buttons import Menu, menu, share_url
+from codemojex.texts.deep_links import game_payload
 from codemojex.texts.language import Language, TextsMixin, rows
 from codemojex.texts.markup import Html
 
@@ -107,6 +108,15 @@ class RoomTexts(TextsMixin):
     def leave_confirmation(self, room: Room | None) -> Html:
         """Confirm that the reader has left ``room``. If it is None, say that they are not in a room."""
         return self._say("left-none") if room is None else self._say("left", code=room.code or room.title)
+
+    def leave_race_prompt(self, game_id: int, confirm_command: str) -> Menu:
+        """Ask whether the reader wants to leave the race ``game_id``, with a button that returns to it."""
+        return self._say("refused-leaves-race"), menu(
+            [
+                (self._say("room-leave"), confirm_command),
+                (self._say("giveup-no"), f"/start {game_payload(game_id)}"),
+            ]
+        )
 
     def room_dormant(self, room: Room) -> Html:
         """Explain that the reader's new game is solo because they have not played in ``room`` for a while."""

@@ -219,8 +219,9 @@ async def _rivals(table):
     def accept(tx):
         code = challenges.get_or_create_code(tx, table.ada, table.game, T0, random.Random(1))
         room = rooms.enter(tx, ChatRef(BO.id, "private", "Bo"), T0)
+        offer = challenges.require_offer(tx, BO.id, "mark", code)
         game = challenges.accept(
-            tx, players.upsert_player(tx, BO, T0), room, code, T0, random.Random(1), "mark"
+            tx, players.upsert_player(tx, BO, T0), room, offer, T0, random.Random(1)
         ).game
         challenges.challenge_code_of(tx, game.id)
         settlement.settle(tx, game.id, T0, mint, EndReason.GAVE_UP, tz="UTC")

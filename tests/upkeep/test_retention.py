@@ -132,7 +132,12 @@ async def test_folding_old_games_does_not_change_stats_or_leaderboards(store, mo
     await friend.settle(EndReason.GAVE_UP)
     opened = await store.transact(
         lambda tx: challenges.accept(
-            tx, friend.people[CY.id], friend.room, code, LATER, random.Random(1), "mark"
+            tx,
+            friend.people[CY.id],
+            friend.room,
+            challenges.require_offer(tx, CY.id, "mark", code),
+            LATER,
+            random.Random(1),
         )
     )
     assert opened.game.commitment == shared.commitment

@@ -5,10 +5,17 @@ from __future__ import annotations
 import re
 
 from codemojex.bot.commands import Menu, command, only_in_private
+from codemojex.bot.handlers.leaving import race_confirmation
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import challenges, records
-from codemojex.play.actions.challenges import ChallengeAccepted, RematchPending, RematchStarted, StillPlaying
+from codemojex.play.actions.challenges import (
+    ChallengeAccepted,
+    Entry,
+    Postponed,
+    RematchPending,
+    RematchStarted,
+)
 from codemojex.play.actions.types import Touches
 from codemojex.texts.deep_links import challenge_payload, game_payload
 
@@ -17,12 +24,16 @@ _GAME_ID = re.compile(r"[1-9][0-9]{0,17}")
 
 def accept_challenge(turn: Turn, code: str) -> None:
     """Start a friend's challenge, or offer to start it after the player's current game."""
-    _reply(turn, challenges.accept(turn.ctx, code), retry_command=f"/start {challenge_payload(code)}")
+    retry_command = f"/start {challenge_payload(code)}"
+    with race_confirmation(turn, retry_command) as race_id:
+        _reply(turn, challenges.accept(turn.ctx, code, race_id), retry_command)
 
 
 def play_rematch(turn: Turn, game_id: int) -> None:
     """Start a rematch against the opponent in a game, or offer to start it after the player's current game."""
-    _reply(turn, challenges.rematch(turn.ctx, game_id), retry_command=f"/rematch {game_id}")
+    retry_command = f"/rematch {game_id}"
+    with race_confirmation(turn, retry_command) as race_id:
+        _reply(turn, challenges.rematch(turn.ctx, game_id, race_id), retry_command)
 
 
 @command(
@@ -39,18 +50,16 @@ def rematch(turn: Turn) -> None:
         case []:
             rivals = records.rivals(turn.ctx)
             turn.show(turn.texts.rivals(rivals), turn.texts.rivals_buttons(rivals))
-        case [game_id] if _GAME_ID.fullmatch(game_id):
+        case [game_id] | [game_id, "yes", _] if _GAME_ID.fullmatch(game_id):
             play_rematch(turn, int(game_id))
         case _:
             raise UnknownArgument(turn.command, turn.args[-1])
 
 
-def _reply(
-    turn: Turn, result: ChallengeAccepted | RematchStarted | RematchPending | StillPlaying, retry_command: str
-) -> None:
+def _reply(turn: Turn, result: Entry, retry_command: str) -> None:
     """Reply with the result. ``retry_command`` is the command to offer if another game must be finished first."""
     texts = turn.texts
-    if not isinstance(result, RematchPending) and result.left_room is not None:
+    if not isinstance(result, RematchPending | Postponed) and result.left_room is not None:
         turn.reply(texts.leave_confirmation(result.left_room))
     match result:
         case ChallengeAccepted(challenge):
@@ -60,5 +69,7 @@ def _reply(
             turn.show(texts.rematch_started(rivalry))
         case RematchPending(rivalry):
             turn.reply(texts.rematch_pending(rivalry), texts.step_buttons("play"))
-        case StillPlaying(is_same_game=False):
-            turn.show(texts.challenge_postponed(), texts.start_challenge_button(retry_command))
+        case Postponed(hidden_game_id):
+            turn.show(
+                texts.challenge_postponed(), texts.start_challenge_button(retry_command, hidden_game_id)
+            )

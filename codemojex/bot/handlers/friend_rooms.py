@@ -6,13 +6,14 @@ import re
 
 from codemojex.bot.commands import command, only_in_private
 from codemojex.bot.handlers import contests
+from codemojex.bot.handlers.leaving import race_confirmation
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import NoSuchRoom, UnknownArgument
 from codemojex.play.actions import friend_rooms
-from codemojex.play.actions.friend_rooms import Lobby
+from codemojex.play.actions.friend_rooms import LeaveResult, Lobby
 from codemojex.play.actions.games import Resumed, Started
 from codemojex.play.actions.types import Touches
-from codemojex.texts.deep_links import pasted_code, room_link
+from codemojex.texts.deep_links import pasted_code, room_link, room_payload
 from codemojex.texts.language import join_paragraphs
 
 _ROOM_SIZE = re.compile(r"0|[1-9][0-9]?")
@@ -67,7 +68,12 @@ def join(turn: Turn) -> None:
 @command("leave", touches=Touches.OTHERS, order=120, in_groups=contests.offer_to_leave, after_guesses=True)
 def leave(turn: Turn) -> None:
     """Leave the daily puzzle or the friends' room. The room's button passes ``room``, so it never pauses the daily."""
-    result = friend_rooms.leave(turn.ctx, room_only=list(turn.words) == ["room"])
+    with race_confirmation(turn, "/leave room") as race_id:
+        result = friend_rooms.leave(turn.ctx, room_only=turn.words[:1] == ["room"], confirmed_race=race_id)
+        _report_leaving(turn, result)
+
+
+def _report_leaving(turn: Turn, result: LeaveResult) -> None:
     if result.past_day is not None:
         turn.reply(*turn.texts.daily_left_for_good(result.past_day))
     elif result.daily:
@@ -80,9 +86,10 @@ def leave(turn: Turn) -> None:
 
 def enter(turn: Turn, code: str) -> None:
     """Join a room, and reply with its members."""
-    result = friend_rooms.join(turn.ctx, code)
-    text = turn.texts.joined(result.room, result.others, playing=result.playing)
-    turn.reply(text, turn.texts.joined_buttons(playing=result.playing))
+    with race_confirmation(turn, f"/start {room_payload(code.upper())}") as race_id:
+        result = friend_rooms.join(turn.ctx, code, race_id)
+        text = turn.texts.joined(result.room, result.others, playing=result.playing)
+        turn.reply(text, turn.texts.joined_buttons(playing=result.playing))
 
 
 def show_room(turn: Turn) -> None:

@@ -12,7 +12,7 @@ from codemojex.bot.filters import ANYONE
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
-from codemojex.game.refusals import BadMinutes, BadOption, ConflictingOptions
+from codemojex.game.refusals import BadMinutes, BadOption, ConflictingOptions, GameRunning
 from codemojex.play.actions import games
 from codemojex.play.actions.games import IfRunning, Queued, Resumed, Started
 from codemojex.play.actions.types import (
@@ -79,7 +79,13 @@ def play_solo(turn: Turn) -> None:
 def _start(
     turn: Turn, requested_options: RequestedOptions, if_running: IfRunning, *, solo: bool, by_button: bool
 ) -> None:
-    match games.start(turn.ctx, requested_options, if_running, solo=solo, by_button=by_button):
+    try:
+        result = games.start(turn.ctx, requested_options, if_running, solo=solo, by_button=by_button)
+    except GameRunning as refusal:
+        if solo:  # otherwise the refusal's button would start a race in the player's room
+            refusal.wanted = f"{_SOLO_ARGUMENT} {refusal.wanted}"
+        raise
+    match result:
         case Queued(options):
             turn.show(turn.texts.next_level_queued(options.level))
         case Resumed(left_daily=True):

@@ -268,6 +268,20 @@ class NoSuchRoom(GameRefused):
         self.code = code[:32]
 
 
+class LeavesRace(GameRefused):
+    """The request would take the player out of a race in which they have guessed, and they have not confirmed that.
+
+    Attributes:
+        game_id: the race. A confirmation names it, so that an old one cannot apply to a later race.
+    """
+
+    reason = "leaves_race"
+
+    def __init__(self, game_id: int) -> None:
+        super().__init__(f"game {game_id} is open")
+        self.game_id = game_id
+
+
 class UnknownArgument(GameRefused):
     """The command does not accept this argument.
 

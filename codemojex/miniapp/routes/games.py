@@ -100,14 +100,14 @@ async def accept_challenge(call: Call) -> web.Response:
     """Start or resume a friend's challenge.
 
     Like a rematch, it replaces an open solo game that has no guesses, and takes the player out of their room unless
-    that is dormant.
+    that is dormant. If they must finish another game first, it changes nothing.
     """
-    return _challenge_response(call, await call.run(games.accept, call.code()))
+    return _challenge_response(call, await call.run(games.accept, call.code(), call.confirmed_race()))
 
 
 async def rematch(call: Call) -> web.Response:
     """Start a rematch after a finished challenge. Either of its two players may request it."""
-    return _challenge_response(call, await call.run(games.rematch, call.number("id")))
+    return _challenge_response(call, await call.run(games.rematch, call.number("id"), call.confirmed_race()))
 
 
 async def get_game(call: Call) -> web.Response:

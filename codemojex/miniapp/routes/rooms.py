@@ -28,7 +28,7 @@ async def enter_room(call: Call) -> web.Response:
 
 async def join_room(call: Call) -> web.Response:
     """Join a friend's room by its code."""
-    return _room_response(call, await call.run(rooms.join, call.code()))
+    return _room_response(call, await call.run(rooms.join, call.code(), call.confirmed_race()))
 
 
 async def leave_room(call: Call) -> web.Response:

@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from codemojex.game.refusals import NoSuchRoom, RoomNotYours, UnknownArgument
+from codemojex.game.refusals import LeavesRace, RoomNotYours, UnknownArgument
 from codemojex.play.actions.action import action
 from codemojex.play.actions.games import Resumed, Started, game_in_play, open_game
+from codemojex.play.admission import routing
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
@@ -133,16 +134,21 @@ def change_code(ctx: Context, *, remove: int | None = None) -> Lobby | Started |
 
 
 @action(cost=(RateLimitKind.COMMAND, RateLimitKind.JOIN_CODE), private_only=True)
-def join(ctx: Context, code: str) -> Joined:
+def join(ctx: Context, code: str, confirmed_race: int | None = None) -> Joined:
     """Enter the room with this code, leave the previous one, and notify the members of both rooms.
 
     Raises:
         NoSuchRoom: no room has this code.
+        LeavesRace: see `check_may_leave`.
     """
-    if ctx.find_player() is None and not members.has_room(ctx.tx, code):
-        raise NoSuchRoom(code)  # do not register the sender: any six-letter word is tried as a code
+    if ctx.find_player() is None:
+        members.require_room(
+            ctx.tx, code
+        )  # before registering the sender: any six-letter word is tried as a code
     player = ctx.register()
     previous_room = members.joined_room(ctx.tx, player.id)
+    if previous_room is not None and members.require_room(ctx.tx, code).id != previous_room.id:
+        check_may_leave(ctx, previous_room, confirmed_race)
     room = members.join(ctx.tx, player, code, ctx.now)
     daily.end(ctx.tx, player.id)
     room_members = members.current_members(ctx.tx, room.id)
@@ -160,8 +166,12 @@ def join(ctx: Context, code: str) -> Joined:
 
 
 @action(private_only=True)
-def leave(ctx: Context, *, room_only: bool = False) -> LeaveResult:
-    """Leave the daily if the player is in the middle of it. Otherwise, or if ``room_only``, leave their room."""
+def leave(ctx: Context, *, room_only: bool = False, confirmed_race: int | None = None) -> LeaveResult:
+    """Leave the daily if the player is in the middle of it. Otherwise, or if ``room_only``, leave their room.
+
+    Raises:
+        LeavesRace: see `check_may_leave`.
+    """
     player = ctx.find_player()
     if player is None:
         return LeaveResult()
@@ -169,7 +179,25 @@ def leave(ctx: Context, *, room_only: bool = False) -> LeaveResult:
         past_day = None if ctx.can_resume_daily() else day
         daily.end(ctx.tx, player.id)
         return LeaveResult(daily=True, past_day=past_day)
+    if (room := members.joined_room(ctx.tx, player.id)) is not None:
+        check_may_leave(ctx, room, confirmed_race)
     return LeaveResult(room=leave_room(ctx))
+
+
+def check_may_leave(ctx: Context, room: Room, confirmed_race: int | None) -> None:
+    """Check that the player may leave their room. Call this before the first write, because a refusal is committed.
+
+    Args:
+        confirmed_race: the id of the game that the player has agreed to leave, if any.
+
+    Raises:
+        LeavesRace: they have guessed in the room's race, which is still on, and have not agreed to leave it.
+    """
+    race = ctx.running(room)
+    if race is None or race.id == confirmed_race or not race.takes_guesses(ctx.moved_at):
+        return
+    if routing.has_guessed(ctx.tx, ctx.actor.id, race.id):
+        raise LeavesRace(race.id)
 
 
 def leave_room(ctx: Context) -> Room | None:

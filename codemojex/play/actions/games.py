@@ -86,7 +86,7 @@ def start(
     """Open a game in the group or, in a private chat, in the player's active friends' room or else as a solo game.
 
     Args:
-        solo: in a private chat, first pause the player's friends' room. They stay a member.
+        solo: in a private chat, play alone and pause the player's friends' room. They stay a member.
         by_button: the player pressed Play, which does not send them back to the first level after a daily.
 
     Raises:
@@ -96,9 +96,30 @@ def start(
     """
     requested_options.check()
     player = ctx.register()
-    if solo and ctx.actor.private:
+    pauses_room = solo and ctx.actor.private
+    room, dormant_membership = (ctx.room(), None) if pauses_room else _room_for_new_game(ctx)
+    result = _start_in(ctx, room, player, requested_options, if_running, by_button=by_button)
+    if pauses_room:  # only now, because a refusal is committed
         members.pause(ctx.tx, player.id)
-    room, dormant_membership = _room_for_new_game(ctx)
+    if (
+        isinstance(result, Started)
+        and dormant_membership is not None
+        and not dormant_membership.paused
+        and not _played_solo_since(ctx, room, dormant_membership.used_at)
+    ):
+        return replace(result, dormant_room=dormant_membership.room)
+    return result
+
+
+def _start_in(
+    ctx: Context,
+    room: Room,
+    player: Player,
+    requested_options: RequestedOptions,
+    if_running: IfRunning,
+    *,
+    by_button: bool,
+) -> Started | Resumed | Queued:
     if (
         IfRunning.DISCARD_MISMATCHED in if_running
         and room.alone
@@ -123,14 +144,7 @@ def start(
         _give_up(ctx, room, player)
     elif IfRunning.REPLACE_UNPLAYED in if_running and room.alone:
         discard_unplayed(ctx, room)
-    result = open_game(ctx, room, player, options)
-    if (
-        dormant_membership is not None
-        and not dormant_membership.paused
-        and not _played_solo_since(ctx, room, dormant_membership.used_at)
-    ):
-        return replace(result, dormant_room=dormant_membership.room)
-    return result
+    return open_game(ctx, room, player, options)
 
 
 @action()
@@ -296,12 +310,11 @@ def _differs_from_request(game: GameView | None, requested_options: RequestedOpt
     )
 
 
-def discard_unplayed(ctx: Context, room: Room) -> bool:
-    """Close the room's open game if it has no guesses and is not a challenge. Return whether it was closed."""
+def discard_unplayed(ctx: Context, room: Room) -> None:
+    """Close the room's open game if it has no guesses and is not a challenge."""
     game_id = games.unplayed_game_id(ctx.tx, room)
     if game_id is not None:
         _settle(ctx, game_id, EndReason.REPLACED)
-    return game_id is not None
 
 
 def _settle(ctx: Context, game_id: int, cause: EndReason | None = None) -> None:

@@ -91,6 +91,12 @@ def was_guessed_by(tx: Connection, player_id: int, game_id: int, code: str) -> b
     return bool(tx.execute(select(exists().where(*conditions))).scalar_one())
 
 
+def has_guessed(tx: Connection, player_id: int, game_id: int) -> bool:
+    """Return whether a player has made any guess in the game."""
+    conditions = guesses.c.game_id == game_id, guesses.c.player_id == player_id, guesses.c.number == 1
+    return bool(tx.execute(select(exists().where(*conditions))).scalar_one())
+
+
 def already_guessed(tx: Connection, codes: Collection[tuple[int, str]]) -> set[tuple[int, str]]:
     """Return those pairs of a game id and a code for which any player has guessed that code in that game."""
     if not codes:

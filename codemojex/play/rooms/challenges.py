@@ -49,6 +49,18 @@ class FinishedGame:
 
 
 @dataclass(frozen=True, slots=True)
+class Offer:
+    """A challenge that a player may accept, with the challenger's game and result. The name is untrusted text."""
+
+    id: int
+    original_game: GameView
+    nonce: str
+    player_id: int
+    name: str
+    result: DuelResult
+
+
+@dataclass(frozen=True, slots=True)
 class Challenge:
     """An accepted challenge, with the challenger's result. The name is untrusted text and must be escaped."""
 
@@ -115,19 +127,15 @@ def challenge_code_of(tx: Connection, game_id: int) -> str | None:
     ).scalar_one_or_none()
 
 
-def accept(
-    tx: Connection, player: Player, room: Room, code: str, now: datetime, rng: RandomSource, mark: str
-) -> Challenge:
-    """Open a solo game without a time limit, with the secret of a challenge.
+def require_offer(tx: Connection, player_id: int, mark: str, code: str) -> Offer:
+    """Return the challenge with this code, if the player may accept it. This writes nothing.
 
     Args:
-        room: the player's private room.
         mark: the player's keyed hash; see `known_secrets`.
 
     Raises:
         NoSuchChallenge: there is no challenge with this code.
         CodeKnown: the player has already played this secret.
-        GameRunning: they must finish their open game first.
     """
     row = tx.execute(_SELECT_CHALLENGE, {"code": code.upper()}).one_or_none() if may_be_code(code) else None
     original_game = None if row is None else games_.game(tx, row.game_id)
@@ -139,17 +147,31 @@ def accept(
         or not _can_reopen(original_game)
     ):
         raise NoSuchChallenge(code)
-    has_played = tx.execute(_SELECT_ALREADY_PLAYED, {"root": row.root_id, "player": player.id}).scalar_one()
+    has_played = tx.execute(_SELECT_ALREADY_PLAYED, {"root": row.root_id, "player": player_id}).scalar_one()
     if has_played or known_secrets.is_known(tx, mark, row.root_id):
         raise CodeKnown
-    options = GameOptions(
-        original_game.level, original_game.mode, original_game.theme, fixed_secret=original_game.secret
+    name, result = full_name(row.first_name, row.last_name), DuelResult(row.won, row.guesses, row.hints)
+    return Offer(row.id, original_game, original_game.nonce, row.player_id, name, result)
+
+
+def accept(
+    tx: Connection, player: Player, room: Room, offer: Offer, now: datetime, rng: RandomSource
+) -> Challenge:
+    """Open a solo game without a time limit, with the secret of a challenge.
+
+    Args:
+        room: the player's private room.
+
+    Raises:
+        GameRunning: they must finish their open game first.
+    """
+    original = offer.original_game
+    options = GameOptions(original.level, original.mode, original.theme, fixed_secret=original.secret)
+    game = games_.open_game(
+        tx, room, player, options, now, rng, offer.nonce, Limits(alone=original.guess_limit)
     )
-    limits = Limits(alone=original_game.guess_limit)
-    game = games_.open_game(tx, room, player, options, now, rng, original_game.nonce, limits)
-    tx.execute(_LINK_TO_CHALLENGE, {"opened": game.id, "challenge": row.id})
-    name = full_name(row.first_name, row.last_name)
-    return Challenge(game, row.player_id, name, DuelResult(row.won, row.guesses, row.hints))
+    tx.execute(_LINK_TO_CHALLENGE, {"opened": game.id, "challenge": offer.id})
+    return Challenge(game, offer.player_id, offer.name, offer.result)
 
 
 _SELECT_LAST_FINISHED_GAME: AnySelect = (

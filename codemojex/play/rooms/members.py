@@ -80,21 +80,21 @@ def may_be_code(text: str) -> bool:
     return text.strip().isprintable()
 
 
-def has_room(tx: Connection, code: str) -> bool:
-    """Return whether `join` would find a room with ``code``."""
-    return may_be_code(code) and tx.execute(_room_by_code_query(code.strip().upper())).first() is not None
-
-
-def join(tx: Connection, player: Player, code: str, now: datetime) -> Room:
-    """Enter the room with ``code``, which is case-insensitive, and leave the previous one.
+def require_room(tx: Connection, code: str) -> Room:
+    """Return the room with ``code``, which is case-insensitive, and lock it against deletion.
 
     Raises:
-        NoSuchRoom: no room has this code. The player stays where they were.
+        NoSuchRoom: no room has this code.
     """
     row = tx.execute(_room_by_code_query(code.strip().upper())).one_or_none() if may_be_code(code) else None
     if row is None:
         raise NoSuchRoom(code)
-    room = as_room(row)
+    return as_room(row)
+
+
+def join(tx: Connection, player: Player, code: str, now: datetime) -> Room:
+    """Enter the room with ``code``, and leave the previous one. If `require_room` raises, nothing has changed."""
+    room = require_room(tx, code)
     _lock_player(tx, player.id)
     current_room = joined_room(tx, player.id)
     if current_room is None or current_room.id != room.id:

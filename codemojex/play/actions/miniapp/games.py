@@ -5,7 +5,7 @@ An action that takes a game id raises `NoSuchGame` or `NotYourGame` unless the a
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Collection
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass
 from enum import StrEnum
@@ -22,7 +22,14 @@ from codemojex.game.refusals import (
 )
 from codemojex.play.actions import challenges, endings, games, hints, sharing
 from codemojex.play.actions.action import action
-from codemojex.play.actions.challenges import ChallengeAccepted, RematchPending, RematchStarted, StillPlaying
+from codemojex.play.actions.challenges import (
+    AlreadyPlaying,
+    ChallengeAccepted,
+    Entry,
+    Postponed,
+    RematchPending,
+    RematchStarted,
+)
 from codemojex.play.actions.daily import DailyAlreadyFinished
 from codemojex.play.actions.daily import start as start_daily
 from codemojex.play.actions.games import IfRunning, Queued
@@ -101,14 +108,14 @@ def daily(ctx: Context) -> GameSnapshot:
 
 
 @action(cost=challenges.accept.cost, touches=Touches.CHAT)
-def accept(ctx: Context, code: str) -> Entered:
+def accept(ctx: Context, code: str, confirmed_race: int | None = None) -> Entered:
     """Accept a friend's challenge. See `challenges.accept` for refusals."""
     with in_private(ctx) as chat_ctx:
-        return _enter_challenge(chat_ctx, lambda: challenges.accept(chat_ctx, code))
+        return _entered(chat_ctx, challenges.accept(chat_ctx, code, confirmed_race))
 
 
 @action()
-def rematch(ctx: Context, game_id: int) -> Entered:
+def rematch(ctx: Context, game_id: int, confirmed_race: int | None = None) -> Entered:
     """Start or accept a rematch against the opponent in ``game_id``, which either of the two may have played.
 
     See `challenges.rematch` for refusals.
@@ -116,7 +123,7 @@ def rematch(ctx: Context, game_id: int) -> Entered:
     if rivalries.find_opponent_id(ctx.tx, game_id, ctx.actor.id) is None:
         require_seat(ctx, game_id)
     with in_private(ctx) as chat_ctx:
-        return _enter_challenge(chat_ctx, lambda: challenges.rematch(chat_ctx, game_id))
+        return _entered(chat_ctx, challenges.rematch(chat_ctx, game_id, confirmed_race))
 
 
 @action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True, crowded=True)
@@ -204,22 +211,11 @@ _STATUS_BY_RESULT_TYPE = {
     ChallengeAccepted: EntryStatus.ACCEPTED,
     RematchStarted: EntryStatus.STARTED,
     RematchPending: EntryStatus.PENDING,
-    StillPlaying: EntryStatus.STILL_PLAYING,
+    AlreadyPlaying: EntryStatus.RESUMED,
+    Postponed: EntryStatus.STILL_PLAYING,
 }
 
 
-def _enter_challenge(
-    ctx: Context, attempt: Callable[[], ChallengeAccepted | RematchStarted | RematchPending | StillPlaying]
-) -> Entered:
-    result = attempt()
-    # The app starts a game whenever it opens, so a game without guesses must not block the challenge.
-    if (
-        isinstance(result, StillPlaying)
-        and not result.is_same_game
-        and games.discard_unplayed(ctx, ctx.room())
-    ):
-        result = attempt()
-    is_resumed = isinstance(result, StillPlaying) and result.is_same_game
-    status = EntryStatus.RESUMED if is_resumed else _STATUS_BY_RESULT_TYPE[type(result)]
+def _entered(ctx: Context, entry: Entry) -> Entered:
     game = ctx.running(ctx.room())
-    return Entered(None if game is None else snapshot(ctx, game.id), status)
+    return Entered(None if game is None else snapshot(ctx, game.id), _STATUS_BY_RESULT_TYPE[type(entry)])

@@ -22,21 +22,21 @@ def enter(ctx: Context) -> RoomSnapshot:
 
 
 @action(cost=friend_rooms.join.cost)
-def join(ctx: Context, code: str) -> RoomSnapshot:
+def join(ctx: Context, code: str, confirmed_race: int | None = None) -> RoomSnapshot:
     """Enter the room with this code, and leave the previous one.
 
     Raises:
-        NoSuchRoom: no room has this code.
+        NoSuchRoom, LeavesRace: see `friend_rooms.join`.
     """
     with in_private(ctx) as private_ctx:
-        friend_rooms.join(private_ctx, code)
+        friend_rooms.join(private_ctx, code, confirmed_race)
         chats.register(private_ctx)
     return _room_snapshot(ctx)
 
 
 @action()
 def leave(ctx: Context) -> None:
-    """Leave the player's room, if they are in one."""
+    """Leave the player's room, if they are in one. The page has already asked them to confirm."""
     with in_private(ctx) as private_ctx:
         if private_ctx.find_player() is not None:
             friend_rooms.leave_room(private_ctx)

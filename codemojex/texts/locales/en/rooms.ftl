@@ -25,6 +25,7 @@ joined-alone = You're the only one here so far.
 joined-playing = The race is on. Make your first guess!
 joined-idle = When everyone's here, tap Start game.
 left = 👋 You left room <code>{ $code }</code>. You're back to playing solo.
+refused-leaves-race = 🏁 You're in the middle of a race. Leave it and the room?
 left-none = You're not in a room. Send /invite to create one.
 member-joined = 👋 <b>{ $name }</b> joined your room.
 member-joined-of = { $here } of { $awaits } players are here.

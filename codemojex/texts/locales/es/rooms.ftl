@@ -25,6 +25,7 @@ joined-alone = Por ahora no hay nadie más.
 joined-playing = La carrera ya empezó. ¡Haz tu primer intento!
 joined-idle = Cuando no falte nadie, toca Empezar.
 left = 👋 Saliste de la sala <code>{ $code }</code>. Vuelves a jugar a solas.
+refused-leaves-race = 🏁 Estás en plena carrera. ¿Quieres dejarla y salir de la sala?
 left-none = No estás en ninguna sala. Envía /invite para crear una.
 member-joined = 👋 <b>{ $name }</b> se unió a tu sala.
 member-joined-of = Ya hay { $here } de { $awaits } personas.

@@ -25,6 +25,7 @@ joined-alone = Por enquanto, só tem você aqui.
 joined-playing = A corrida já começou. Dê seu primeiro palpite!
 joined-idle = Quando todo mundo chegar, toque em Começar.
 left = 👋 Você saiu da sala <code>{ $code }</code> e voltou a jogar solo.
+refused-leaves-race = 🏁 Você está no meio de uma corrida. Quer abandoná-la e sair da sala?
 left-none = Você não está em nenhuma sala. Mande /invite para criar uma.
 member-joined = 👋 <b>{ $name }</b> entrou na sua sala.
 member-joined-of = Na sala: { $here } de { $awaits } pessoas.

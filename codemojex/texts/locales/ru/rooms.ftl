@@ -25,6 +25,7 @@ joined-alone = Пока здесь только ты.
 joined-playing = Гонка началась. Делай первую попытку!
 joined-idle = Когда все соберутся, нажми «Начать игру».
 left = 👋 Ты больше не в комнате <code>{ $code }</code> и играешь в одиночку.
+refused-leaves-race = 🏁 Гонка ещё идёт. Бросить её и выйти из комнаты?
 left-none = Ты сейчас не в комнате. Создай свою: /invite.
 member-joined = 👋 <b>{ $name }</b> теперь в твоей комнате.
 member-joined-of = Собралось { $here } из { $awaits }.
