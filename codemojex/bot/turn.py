@@ -9,10 +9,10 @@ from typing import Any
 
 from telegram import Bot, Chat, Message, Update
 
-from codemojex.bot.raw_updates import RawUpdate, part, pressed_command
-from codemojex.game.refusals import AdminsOnly, GameRefused, GuessRefused
+from codemojex.bot.raw_updates import GROUP_TYPES, RawUpdate, part, pressed_command
+from codemojex.game.refusals import AdminsOnly, GameRefused, GuessRefused, TopicUnknown
 from codemojex.game.words import Vocabulary
-from codemojex.play.actions import chats
+from codemojex.play.actions import chats, contests
 from codemojex.play.actions.types import language_for
 from codemojex.play.context import Context
 from codemojex.play.outbox import kinds, payloads
@@ -35,12 +35,14 @@ class Press:
         message_id: the message with the button.
         shown_at: the Unix time at which that message was sent or last edited; 0 if Telegram no longer says.
         commands: the callback data of all of that message's buttons; empty if Telegram no longer says.
+        lacks_topic: the message is in a forum, and Telegram no longer says in which topic.
     """
 
     id: str
     message_id: int
     shown_at: int
     commands: frozenset[str] = frozenset()
+    lacks_topic: bool = False
 
 
 def read_press(raw: RawUpdate) -> Press | None:
@@ -49,13 +51,14 @@ def read_press(raw: RawUpdate) -> Press | None:
         return None
     query = part(raw, "callback_query")
     message = part(query, "message")
-    shown_at = message.get("edit_date") or message.get("date")
+    chat, shown_at = part(message, "chat"), message.get("edit_date") or message.get("date")
     keyboard = part(message, "reply_markup").get("inline_keyboard", ())
     return Press(
         str(query.get("id")),
         message.get("message_id") or 0,
         shown_at if isinstance(shown_at, int) else 0,
         frozenset(button.get("callback_data", "") for row in keyboard for button in row),
+        lacks_topic=not shown_at and chat.get("is_forum") is True and chat.get("type") in GROUP_TYPES,
     )
 
 
@@ -154,6 +157,15 @@ class Turn:
         Buttons stay in a chat forever, so an old confirmation must not apply to something that began after it.
         """
         return self.pressed is not None and self.pressed.shown_at < (moment - _CLOCK_TOLERANCE).timestamp()
+
+    def check_topic(self) -> None:
+        """Raise `TopicUnknown` for a button whose command would run in General, whichever topic it was pressed in.
+
+        A daily post's buttons always work, because the bot stores the post's topic.
+        """
+        press = self.pressed
+        if press is not None and press.lacks_topic and not contests.is_post(self.ctx, press.message_id):
+            raise TopicUnknown(self.text)
 
     def register_for_preference(self) -> None:
         """Register the sender of a private command that is about to store a preference.

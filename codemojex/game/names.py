@@ -1,4 +1,4 @@
-"""Choose what to call the people in a group."""
+"""Choose what to call the people in a list, so that no two of them look the same."""
 
 from __future__ import annotations
 
@@ -6,6 +6,9 @@ from collections import Counter
 from collections.abc import Mapping
 
 _MAX_FIRST_NAME_LENGTH = 12  # a longer one is taken for a full name that was typed into that field
+MAX_NAME_LENGTH = 24
+"""The length up to which a contest shows a name, which leaves room for what tells two first names apart."""
+_NUMBER_LENGTH = len(" (2)")
 
 
 def distinct_names(people: Mapping[int, tuple[str, str | None]]) -> dict[int, str]:
@@ -16,12 +19,27 @@ def distinct_names(people: Mapping[int, tuple[str, str | None]]) -> dict[int, st
     """
     forms = {id: _forms(*people[id]) for id in sorted(people)}
     counts = Counter((n, form.casefold()) for each in forms.values() for n, form in enumerate(each))
-    names, used = {}, Counter[str]()
-    for id, each in forms.items():
-        name = next((form for n, form in enumerate(each) if counts[n, form.casefold()] == 1), each[-1])
-        used[key := name.casefold()] += 1
-        names[id] = name if used[key] == 1 else f"{name} ({used[key]})"
-    return names
+    return number_namesakes(
+        {
+            id: next((form for n, form in enumerate(each) if counts[n, form.casefold()] == 1), each[-1])
+            for id, each in forms.items()
+        }
+    )
+
+
+def number_namesakes(names: Mapping[int, str]) -> dict[int, str]:
+    """Return the names by id, numbering equal ones in the order of their ids: "Bo", "Bo (2)", "Bo (3)".
+
+    Pass the names as they are shown, because shortening can make two names equal, and would cut off the number.
+    """
+    given, counts, numbered = {name.casefold() for name in names.values()}, Counter[str](), {}
+    for id, name in sorted(names.items()):
+        key = name.casefold()
+        counts[key] += 1
+        while counts[key] > 1 and f"{key} ({counts[key]})" in given:  # someone is called "Bo (2)"
+            counts[key] += 1
+        numbered[id] = name if counts[key] == 1 else f"{name} ({counts[key]})"
+    return numbered
 
 
 def _forms(first_name: str, last_name: str | None) -> tuple[str, str, str]:
@@ -30,4 +48,6 @@ def _forms(first_name: str, last_name: str | None) -> tuple[str, str, str]:
     full = f"{first} {last}".strip()
     if len(first) > _MAX_FIRST_NAME_LENGTH:
         first, _, last = full.partition(" ")
+    if len(full) > (length := MAX_NAME_LENGTH - _NUMBER_LENGTH):
+        full = f"{full[: length - 1].rstrip()}…"
     return first, f"{first} {last[0]}." if last[:1].isalpha() else full, full

@@ -22,12 +22,14 @@ _MAX_NAME_WORDS: Final = 3
 """The maximum number of words in an emoji's name."""
 _MIN_PREFIX_LENGTH: Final = 3
 """The minimum length of a prefix that stands for a name."""
-_TOKEN_PATTERN = regex.compile(r"[\p{L}\p{M}]+(?:['’]\p{L}+)*|[0-9]+|\X")
+# A time of day is one token, which names no symbol. Otherwise "13:45" would be the keys 1, 3, 4 and 5.
+_TIME_OF_DAY = r"(?<![0-9]:)[0-9]{1,2}(?::[0-9]{2}){1,2}(?!:?[0-9])"
+_TOKEN_PATTERN = regex.compile(rf"[\p{{L}}\p{{M}}]+(?:['’]\p{{L}}+)*|{_TIME_OF_DAY}|[0-9]+|\X")
 _PHRASE_SIMILARITY: Final = 0.8
 """How much two words must resemble a two-word name to be read as a typo of it."""
 # Matches list numbering such as "2.", either before a word or an emoji, or at the start of a guess typed as digits.
 _NUMBERING_PATTERN = regex.compile(
-    r"(?<![0-9])[0-9]{1,2}[.):](?=\s*[^\s0-9.):])|^\W*[0-9]{1,2}[.):](?=\s[\s0-9,]+$)"
+    r"(?<![0-9]:?)[0-9]{1,2}[.):](?=\s*[^\s0-9.):])|^\W*[0-9]{1,2}[.):](?=\s[\s0-9,]+$)"
 )
 _PLURALS: Final = (("s", ""), ("es", ""), ("ies", "y"))
 _KEYCAP_REMOVAL_TABLE = str.maketrans("", "", "\ufe0f\u20e3")

@@ -5,13 +5,14 @@ Every field is listed by name, so that a new attribute of a snapshot is never pu
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from telegram import Bot
 
 from codemojex.game.duels import DuelResult
 from codemojex.game.modes import Feedback
+from codemojex.game.names import number_namesakes
 from codemojex.game.secret import fingerprint
 from codemojex.play.actions.miniapp.types import (
     DailyResult,
@@ -27,6 +28,7 @@ from codemojex.texts import coach
 from codemojex.texts.deep_links import room_link
 from codemojex.texts.language import Language
 from codemojex.texts.markup import looks_blank, to_plain_text
+from codemojex.texts.names import Listed
 
 Json = dict[str, Any]
 
@@ -34,6 +36,7 @@ Json = dict[str, Any]
 def game(snapshot: GameSnapshot, language: Language) -> Json:
     """Return a game as its player sees it."""
     view, vote, notes = snapshot.game, snapshot.vote, snapshot.notes
+    listed = names([*snapshot.players, *snapshot.feed], language)
     return {
         "id": view.id,
         "kind": snapshot.kind,
@@ -60,12 +63,12 @@ def game(snapshot: GameSnapshot, language: Language) -> Json:
             for guess in snapshot.guesses
         ],
         "feed": [
-            {"name": name(row.name, language), "you": row.you, "symbols": row.symbols, **_score(row.score)}
+            {"name": listed[row.player_id], "you": row.you, "symbols": row.symbols, **_score(row.score)}
             for row in snapshot.feed
         ],
         "players": [
             {
-                "name": name(row.name, language),
+                "name": listed[row.player_id],
                 "you": row.you,
                 "guesses": row.guesses,
                 "rank": row.rank,
@@ -86,21 +89,27 @@ def game(snapshot: GameSnapshot, language: Language) -> Json:
 
 def room(snapshot: RoomSnapshot, language: Language, bot: Bot) -> Json:
     """Return a friends' room as its member sees it."""
+    listed = names(snapshot.members, language)
     return {
         "code": snapshot.code,
         "link": room_link(bot, snapshot.code, app=links_open_app(bot)),
         "owner": snapshot.owner,
-        "members": [{"name": name(member.name, language), "you": member.you} for member in snapshot.members],
+        "members": [{"name": listed[member.player_id], "you": member.you} for member in snapshot.members],
         "game_id": snapshot.game_id,
         "last_race": snapshot.last_race and _race_result(snapshot.last_race, language),
     }
 
 
-def rivalry(standing: RivalStanding, language: Language) -> Json:
-    """Return a rivalry as its player sees it."""
+def rivalries(standings: Sequence[RivalStanding], language: Language) -> list[Json]:
+    """Return a player's rivalries as they see them."""
+    listed = names((standing.rivalry.rival for standing in standings), language)
+    return [_rivalry(standing, listed[standing.rivalry.rival_id]) for standing in standings]
+
+
+def _rivalry(standing: RivalStanding, rival_name: str) -> Json:
     record = standing.rivalry
     return {
-        "name": name(record.name, language),
+        "name": rival_name,
         "game_id": record.last_duel,
         "duel": _duel(Duel(standing.mine, standing.theirs, record.score)),
         "challenger": standing.challenger,
@@ -138,6 +147,13 @@ def links_open_app(bot: Bot) -> bool:
 def name(text: str, language: Language) -> str:
     """Return a player's name unchanged, or a placeholder if it looks blank. Clients must display it as text."""
     return to_plain_text(language.say("api-nameless")) if looks_blank(text) else text
+
+
+def names(players: Iterable[Listed], language: Language) -> dict[int, str]:
+    """Return the `name` of each player in a list by id, with namesakes numbered as they are in the chat."""
+    return number_namesakes(
+        {each.player_id: name(each.name, language) for each in players if each.name is not None}
+    )
 
 
 def _score(score: Feedback) -> Json:

@@ -148,7 +148,7 @@ class GroupBoard:
         results = [notice for notice in unseen_results if notice.thread_id == unseen_results[0].thread_id]
         lines = feed(self.tx, self.view.game, guess_ids_of(results), len(results)).lines
         catch_up = CatchUp(self.card.id, self.budgets.board_lag_s)
-        return self._message(results, self.texts.guess_results(lines, self.view.game))._replace(
+        return self._message(results, self.texts.guess_results(lines, self.view))._replace(
             thread_id=results[0].thread_id,
             reply_to=results[-1].reply_to,
             silent=len(results) > 1,

@@ -109,7 +109,7 @@ def _render_overflow(
         ids=tuple(result.id for result in hidden),
         attempt=hidden[0].sends + 1,
         claimed_at=now,
-        text=texts.guess_results([lines[_symbols(result)] for result in hidden], view.game),
+        text=texts.guess_results([lines[_symbols(result)] for result in hidden], view),
         guess_ids=guess_ids_of(hidden),
     )
 

@@ -10,6 +10,7 @@ from codemojex.play.views.boards import BoardRow, BoardView
 from codemojex.texts import marks
 from codemojex.texts.language import Language, TextsMixin
 from codemojex.texts.markup import Html, split_messages
+from codemojex.texts.names import full_names
 
 _SEPARATOR = " · "
 
@@ -31,7 +32,11 @@ def board(language: Language, view: BoardView, now: datetime) -> list[Html]:
     lines: list[str] = [language.say("board-running" if view.game.open else "board-closed")]
     # A rank says something only beside another player's, and a trophy only if no rival did better.
     is_ranked = len(view.rows) > 1 or (view.game.winner_id is not None and not view.is_lost_duel)
-    lines += [row(language, board_row, view.game, placed=is_ranked) for board_row in view.rows[:_MAX_ROWS]]
+    names = full_names(language, view.rows)
+    lines += [
+        row(language, each, view.game, names[each.player_id], placed=is_ranked)
+        for each in view.rows[:_MAX_ROWS]
+    ]
     if len(view.rows) > _MAX_ROWS:
         lines.append(language.say("board-more", len(view.rows) - _MAX_ROWS))
     if not view.rows:
@@ -47,7 +52,7 @@ def row(
     language: Language,
     row: BoardRow,
     game: GameView,
-    name: Html | None = None,
+    name: Html,
     *,
     short: bool = False,
     placed: bool = True,
@@ -58,11 +63,10 @@ def row(
         short: show marks as emojis instead of words.
         placed: show the player's trophy or rank.
     """
-    display_name = language.name(row.name, row.player_id) if name is None else name
     score = _score(language, row, game, short=short)
     details = [] if not row.hints else [_hints(language, row, game)]
     details.append(language.say("board-guesses", row.guesses))
-    heading = Html(f"{_rank_label(language, row, game)} {display_name}") if placed else display_name
+    heading = Html(f"{_rank_label(language, row, game)} {name}") if placed else name
     return Html(_SEPARATOR.join([heading, *score, *details]))
 
 

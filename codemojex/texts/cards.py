@@ -15,7 +15,7 @@ from typing import Any
 from codemojex.game.scoring import max_points, percent
 from codemojex.game.secret import fingerprint
 from codemojex.play.rooms.games import GameView
-from codemojex.play.views.boards import BoardRow, FeedLine
+from codemojex.play.views.boards import FeedLine
 from codemojex.play.views.cards import CardView
 from codemojex.texts import boards, options, scores, symbols
 from codemojex.texts.card_keys import keys
@@ -25,10 +25,9 @@ from codemojex.texts.markup import (
     Html,
     collapsed_quote,
     fits_in_message,
-    looks_blank,
-    short_name,
     to_plain_text,
 )
+from codemojex.texts.names import Names, name_for_list, short_names
 from codemojex.texts.results import render_points_bar
 from codemojex.texts.tutorial import tip
 from codemojex.texts.widths import LINE_WIDTH, text_width
@@ -76,9 +75,10 @@ class CardTexts(TextsMixin):
             )
         return CardMessage(text, keys(language, view))
 
-    def guess_results(self, guesses: Sequence[FeedLine], game: GameView) -> Html:
+    def guess_results(self, guesses: Sequence[FeedLine], view: CardView) -> Html:
         """Render results as they appear on a group's board, for a separate message."""
-        return rows(*(_line_with_name(self._language, guess, game) for guess in guesses))
+        names = short_names(self._language, [*view.players, *guesses])
+        return _lines_with_names(self._language, guesses, view.game, names)
 
     def board_moved(self) -> Html:
         """Return the text that replaces a board's old message after the board is moved."""
@@ -286,23 +286,15 @@ def _explanation(language: Language, view: CardView) -> list[Html]:
 def _rival_standings(language: Language, view: CardView) -> Html:
     """Return the standings in a friends' room, once another player has guessed."""
     has_rivals = any(row.player_id != view.player_id for row in view.players)
-    return rows(*_standings(language, view)) if has_rivals else Html("")
+    return rows(*_standings(language, view, short_names(language, view.players))) if has_rivals else Html("")
 
 
-def _standings(language: Language, view: CardView) -> list[Html]:
+def _standings(language: Language, view: CardView, names: Names) -> list[Html]:
     """Return each player's rank and best result, without their guesses."""
-    return [_standing(language, row, view.game) for row in view.players[:_MAX_ROWS]]
-
-
-def _standing(language: Language, row: BoardRow, game: GameView) -> Html:
-    return boards.row(language, row, game, name=name_for_list(language, row.name, row.player_id), short=True)
-
-
-def name_for_list(language: Language, name: str | None, player_id: int) -> Html:
-    """Shorten a name for a list, and prevent Telegram from turning any part of it into a link."""
-    if name is None or looks_blank(name):
-        return language.name(None, player_id)
-    return short_name(name)
+    return [
+        boards.row(language, row, view.game, names[row.player_id], short=True)
+        for row in view.players[:_MAX_ROWS]
+    ]
 
 
 def _group_card(language: Language, view: CardView, now: datetime, sees_all: bool) -> Html:
@@ -315,11 +307,12 @@ def _group_card(language: Language, view: CardView, now: datetime, sees_all: boo
         header.append(_legend(language, game))
     if view.vote is not None:
         header.append(Html(f"🏳️ {say('vote', view.vote.votes, needed=view.vote.needed)} {say('vote-how')}"))
-    guesses = rows(*(_line_with_name(language, guess, game) for guess in view.guesses[-MAX_FEED_LINES:]))
+    names = short_names(language, [*view.players, *view.guesses])
+    guesses = _lines_with_names(language, view.guesses[-MAX_FEED_LINES:], game, names)
     instructions = (
         say("live-how-sees-all" if sees_all else "live-how", places=game.places) if game.open else ""
     )
-    standings = _standings(language, view)
+    standings = _standings(language, view, names)
     for shown_count in range(len(standings), -1, -1):  # the first attempt almost always fits
         omitted_count = len(view.players) - shown_count
         overflow_lines = [say("board-more", omitted_count)] if omitted_count else []
@@ -331,7 +324,7 @@ def _group_card(language: Language, view: CardView, now: datetime, sees_all: boo
     return text
 
 
-def _line_with_name(language: Language, guess: FeedLine, game: GameView) -> Html:
-    return Html(
-        f"{render_guess_line(language, guess, game)} – {name_for_list(language, guess.name, guess.player_id)}"
+def _lines_with_names(language: Language, guesses: Sequence[FeedLine], game: GameView, names: Names) -> Html:
+    return rows(
+        *(f"{render_guess_line(language, guess, game)} – {names[guess.player_id]}" for guess in guesses)
     )

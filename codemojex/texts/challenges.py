@@ -14,6 +14,7 @@ from codemojex.texts.buttons import menu
 from codemojex.texts.deep_links import game_payload
 from codemojex.texts.language import TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
+from codemojex.texts.names import full_names
 
 _HEADLINES = {Outcome.WON: "duel-won", Outcome.LOST: "duel-lost", Outcome.DRAWN: "duel-drawn"}
 
@@ -89,21 +90,15 @@ class ChallengeTexts(TextsMixin):
 
     def rivals(self, rivalries: Sequence[Rivalry]) -> Html:
         """List the reader's score against each recent rival."""
-        scores = [
-            self._duel_score(self._language.name(rivalry.name, rivalry.rival_id), rivalry.score)
-            for rivalry in rivalries
-        ]
+        names = full_names(self._language, (rivalry.rival for rivalry in rivalries))
+        scores = [self._duel_score(names[rivalry.rival_id], rivalry.score) for rivalry in rivalries]
         return rows(self._say("rivals"), *scores or [self._say("rivals-none")])
 
     def rivals_buttons(self, rivalries: Sequence[Rivalry]) -> dict[str, Any]:
         """Return a Rematch button for each rival, and a Back button."""
+        names = full_names(self._language, (rivalry.rival for rivalry in rivalries))
         buttons = [
-            [
-                (
-                    self._say("rematch-with", name=self._language.name(rivalry.name, rivalry.rival_id)),
-                    f"/rematch {rivalry.last_duel}",
-                )
-            ]
+            [(self._say("rematch-with", name=names[rivalry.rival_id]), f"/rematch {rivalry.last_duel}")]
             for rivalry in rivalries
         ]
         return menu(*buttons, [(self._say("played-back"), "/stats")])

@@ -7,6 +7,7 @@ from datetime import date
 from functools import partial
 from typing import TypeVar
 
+from codemojex.game.names import MAX_NAME_LENGTH
 from codemojex.play.daily.contestants import ContestMembership, ContestRank
 from codemojex.play.daily.contests import Entrant
 from codemojex.play.views.posts import Week, WeekRow
@@ -28,7 +29,6 @@ OFFERS = {
 _MAX_PER_LINE = 5
 _MAX_ROWS = 10
 _MAX_BUTTONS = 20
-_MAX_NAME_LENGTH = 24  # leaves room for what tells two first names apart
 
 
 class ContestTexts(TextsMixin):
@@ -96,7 +96,7 @@ def _standing_line(language: Language, group: Html, standing: ContestRank) -> Ht
 
 def _short_title(language: Language, group: ContestMembership) -> Html:
     """Shorten a group's title, because a result can name twenty groups and must fit in one message."""
-    return language.title("") if looks_blank(group.title) else short_name(group.title, _MAX_NAME_LENGTH)
+    return language.title("") if looks_blank(group.title) else short_name(group.title, MAX_NAME_LENGTH)
 
 
 def crown_lines(language: Language, winners: Sequence[Entrant], day: date | None = None) -> list[Html]:
@@ -147,7 +147,7 @@ def name(language: Language, player: Entrant | WeekRow) -> Html:
     """Return a player's name as the contest shows it."""
     if looks_blank(player.name):
         return language.name(None, player.player_id)
-    return short_name(player.name, _MAX_NAME_LENGTH)
+    return short_name(player.name, MAX_NAME_LENGTH)
 
 
 def _champion_lines(language: Language, week: Week) -> list[Html]:

@@ -15,10 +15,10 @@ from codemojex.play.outbox import payloads, reports
 from codemojex.texts import scores
 from codemojex.texts.app_buttons import open_app_rows
 from codemojex.texts.buttons import Menu, arrange_in_rows, menu, share_url
-from codemojex.texts.cards import name_for_list
 from codemojex.texts.deep_links import daily_payload
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
+from codemojex.texts.names import Names, name_for_list, short_names
 from codemojex.texts.steps import today_button
 
 _MAX_ENTRIES_PER_LINE = 5
@@ -67,20 +67,26 @@ class FriendTexts(TextsMixin):
     def friends_menu(self, view: FriendsView, headline: str = "") -> Menu:
         """List today's results, below an optional ``headline``, with a button for each request and suggestion."""
         language, say = self._language, self._say
-        results = [_result_row(language, row) for row in view.results] or [say("friends-none")]
-        waiting_lines = [say("friends-sent", names=_names(language, view.sent))] if view.sent else []
+        names = short_names(language, view.contacts)
+        results = [_result_row(language, row, names) for row in view.results] or [say("friends-none")]
+        waiting_lines = [say("friends-sent", names=_join_names(view.sent, names))] if view.sent else []
         text = join_paragraphs(
             headline,
             rows(say("friends-title"), *results),
-            rows(*_week_lines(language, view.results)),
-            rows(*request_lines(language, view.received), *waiting_lines),
+            rows(*_week_lines(language, view.results, names)),
+            rows(*_request_lines(language, view.received, names), *waiting_lines),
         )
         if view.distribution is None:
             first_button, last_row = (say("step-daily"), "/daily"), []
         else:
             first_button, last_row = (say("share-button"), f"/share {view.day}"), [today_button(language)]
         add_rows = [
-            [_add_button(language, contact, f"/friends add {view.keys[contact.player_id]}")]
+            [
+                (
+                    say("friends-button-add", name=names[contact.player_id]),
+                    f"/friends add {view.keys[contact.player_id]}",
+                )
+            ]
             for contact in (*view.received, *view.suggestions)
         ]
         can_remove = view.results or view.received or view.sent
@@ -91,8 +97,9 @@ class FriendTexts(TextsMixin):
     def edit_friends_menu(self, view: FriendsView, removed_contact: Contact | None = None) -> Menu:
         """Show a button that removes each friend or request, and confirm the removal of ``removed_contact``."""
         language, say = self._language, self._say
+        names = short_names(language, view.contacts)
         buttons = [
-            (f"✖️ {_name(language, contact)}", f"/friends remove {view.keys[contact.player_id]}")
+            (f"✖️ {names[contact.player_id]}", f"/friends remove {view.keys[contact.player_id]}")
             for contact in (*view.friends, *view.received, *view.sent)
         ]
         text = join_paragraphs(
@@ -125,13 +132,10 @@ def accept_button(
     return language.say(key, name=_name(language, invitation.sender)), f"/friends accept {invitation.token}"
 
 
-def _add_button(language: Language, contact: Contact, command: str) -> tuple[str, str]:
-    return language.say("friends-button-add", name=_name(language, contact)), command
-
-
 def result_lines(language: Language, news: News) -> list[Html]:
     """Summarize the comparison for the reader's own daily result."""
-    requests = request_lines(language, news.requests)
+    names = _names_in(language, news)
+    requests = _request_lines(language, news.requests, names)
     if news.invitation is not None:
         requests.append(language.say("friend-offer", name=_name(language, news.invitation.sender)))
     if not news.results:
@@ -141,14 +145,14 @@ def result_lines(language: Language, news: News) -> list[Html]:
         today_line = language.say("friends-today-alone")
     else:
         entries = [(row, _short_result(language, row)) for row in started_rows]
-        today_line = language.say("friends-today", results=_join_entries(language, entries))
-    return [today_line, *_week_lines(language, news.results), *requests]
+        today_line = language.say("friends-today", results=_join_entries(language, entries, names))
+    return [today_line, *_week_lines(language, news.results, names), *requests]
 
 
-def request_lines(language: Language, requests: Sequence[Contact]) -> list[Html]:
+def _request_lines(language: Language, requests: Sequence[Contact], names: Names) -> list[Html]:
     """Name the players who have asked to compare with the reader, if any."""
     return (
-        [language.say("friends-received", len(requests), names=_names(language, requests))]
+        [language.say("friends-received", len(requests), names=_join_names(requests, names))]
         if requests
         else []
     )
@@ -162,7 +166,11 @@ def reminder_lines(language: Language, news: News) -> list[Html]:
         had_opponent = any(row.progress is not Progress.NOT_STARTED for row in news.results[1:])
         return [language.say("reminder-you-won")] if news.is_from_yesterday and had_opponent else []
     key = "reminder-friend-won" if news.is_from_yesterday else "reminder-friend-cracked"
-    lines = [language.say(key, name=_name(language, leader), result=_guess_count(language, leader))]
+    lines = [
+        language.say(
+            key, name=_names_in(language, news)[leader.player_id], result=_guess_count(language, leader)
+        )
+    ]
     other_count = sum(row.progress is Progress.CRACKED and not row.is_viewer for row in news.results) - 1
     if other_count and not news.is_from_yesterday:
         lines.append(language.say("reminder-friends-more", other_count))
@@ -173,7 +181,7 @@ def render_report(language: Language, data: payloads.FriendReport) -> Html:
     """Render a ``friend_report`` notice: what one friend did, and the day's comparison."""
     news, say = news_of(data) or News(), language.say
     friend, *other_friends = news.newsmakers
-    name, reader = _name(language, friend), _reader(news)
+    name, reader = _names_in(language, news)[friend.player_id], _reader(news)
     if not friend.progress.is_finished:
         lines = [say("report-joined", name=name)]
     else:
@@ -232,11 +240,11 @@ def _verdict(language: Language, results: Sequence[FriendResult], friend_id: int
     return [language.say("report-finished", name=name, outcome=_outcome(language, friend, reader))]
 
 
-def _result_row(language: Language, row: FriendResult) -> Html:
+def _result_row(language: Language, row: FriendResult, names: Names) -> Html:
     icon = _CROWN if row.is_leading else _PROGRESS_ICONS[row.progress]
     key = _PROGRESS_KEYS.get(row.progress)
     result = _guess_count(language, row) if key is None else language.say(key)
-    return Html(f"{icon} {_row_name(language, row)}{_SEPARATOR}{result}")
+    return Html(f"{icon} {_row_name(language, row, names)}{_SEPARATOR}{result}")
 
 
 def _short_result(language: Language, row: FriendResult) -> str:
@@ -255,29 +263,33 @@ def _score(language: Language, row: FriendResult) -> Html:
     return scores.with_hints(language, row.guesses, row.hints)
 
 
-def _week_lines(language: Language, results: Sequence[FriendResult]) -> list[Html]:
+def _week_lines(language: Language, results: Sequence[FriendResult], names: Names) -> list[Html]:
     winners = sorted((row for row in results if row.days_won), key=lambda row: -row.days_won)
     entries = [(row, str(row.days_won)) for row in winners]
-    return [language.say("friends-week", results=_join_entries(language, entries))] if entries else []
+    return [language.say("friends-week", results=_join_entries(language, entries, names))] if entries else []
 
 
-def _join_entries(language: Language, entries: Sequence[tuple[FriendResult, str]]) -> Html:
+def _join_entries(language: Language, entries: Sequence[tuple[FriendResult, str]], names: Names) -> Html:
     """Join the first few players and the reader into one line, each followed by their value."""
     parts = [
-        f"{_row_name(language, row)} {value}"
+        f"{_row_name(language, row, names)} {value}"
         for index, (row, value) in enumerate(entries)
         if index < _MAX_ENTRIES_PER_LINE or row.is_viewer
     ]
     return Html(_SEPARATOR.join(parts if len(parts) == len(entries) else [*parts, "…"]))
 
 
-def _row_name(language: Language, row: FriendResult) -> Html:
-    return language.say("friend-you") if row.is_viewer else _name(language, row)
+def _row_name(language: Language, row: FriendResult, names: Names) -> Html:
+    return language.say("friend-you") if row.is_viewer else names[row.player_id]
 
 
 def _name(language: Language, player: Contact | FriendResult) -> Html:
     return name_for_list(language, player.name, player.player_id)
 
 
-def _names(language: Language, contacts: Iterable[Contact]) -> Html:
-    return Html(", ".join(_name(language, contact) for contact in contacts))
+def _names_in(language: Language, news: News) -> Names:
+    return short_names(language, [*(row for row in news.results if not row.is_viewer), *news.requests])
+
+
+def _join_names(contacts: Iterable[Contact], names: Names) -> Html:
+    return Html(", ".join(names[contact.player_id] for contact in contacts))

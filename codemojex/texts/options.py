@@ -28,6 +28,11 @@ def option(word: str) -> Option | None:
     return _options_by_prefix().get(fold(word))
 
 
+def named_option(word: str) -> Option | None:
+    """Like `option`, but only for a full name, because a prefix may be an ordinary word."""
+    return _options_by_name().get(fold(word))
+
+
 def closest_name(word: str) -> str | None:
     """Return the option name, in any language, that ``word`` is probably a misspelling of."""
     return closest_match(fold(word), {known_name: known_name for known_name in _options_by_name()})

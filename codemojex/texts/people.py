@@ -21,6 +21,7 @@ from codemojex.texts.buttons import menu
 from codemojex.texts.daily_chart import chart_row
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html, collapsed_quote, fits_in_message
+from codemojex.texts.names import Names, full_names
 
 _SEPARATOR = " · "
 _NO_POINTS = PointsBoard(())
@@ -209,9 +210,13 @@ class PeopleTexts(TextsMixin):
         return menu([(self._say("ranked-yes"), "/top shown")], [(self._say("ranked-no"), "/top hidden")])
 
     def _ranking(self, board: LeaderBoard | PointsBoard, wins_key: str = "top-wins") -> list[Html]:
-        lines = [_row(self._language, row, wins_key) for row in board.rows]
+        names = full_names(self._language, filter(None, (*board.rows, board.mine)))
+        lines = [_row(self._language, row, names, wins_key) for row in board.rows]
         if board.mine is not None:
-            lines += [Html(""), self._say("top-mine", place=_row(self._language, board.mine, wins_key))]
+            lines += [
+                Html(""),
+                self._say("top-mine", place=_row(self._language, board.mine, names, wins_key)),
+            ]
         return lines
 
     def _totals(self, view: StatsView) -> str:
@@ -276,8 +281,8 @@ def _history_row(language: Language, number: int, game: PlayedGame, tz: str) -> 
     return Html(f"{language.say('board-rank', rank=number)} {_SEPARATOR.join(parts)}")
 
 
-def _row(language: Language, row: Leader | PointsRow, wins_key: str) -> Html:
-    name = language.say("top-unnamed") if row.name is None else language.name(row.name, row.player_id)
+def _row(language: Language, row: Leader | PointsRow, names: Names, wins_key: str) -> Html:
+    name = language.say("top-unnamed") if row.name is None else names[row.player_id]
     rank = language.say("board-rank", rank=row.rank)
     if row.rank > MAX_RANK:
         rank = language.say("board-rank-far", rank=MAX_RANK)

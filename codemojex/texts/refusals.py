@@ -206,6 +206,9 @@ REFUSAL_RENDERERS: Mapping[str, Renderer] = MappingProxyType(
         "not_in_room": _fixed_message("refused-not-in-room"),
         "review_failed": _fixed_message("refused-review-failed"),
         "private_only": _fixed_message("only-in-private-nameless"),
+        "topic_unknown": lambda language, refusal: language.say(
+            "refused-topic-unknown", command=Html(f"<code>{as_html(refusal.command)}</code>")
+        ),
         "under_maintenance": _fixed_message("maintenance"),
         "code_known": _fixed_message("refused-code-known"),
         "nothing_to_share": _fixed_message("refused-nothing-to-share"),

@@ -93,6 +93,20 @@ class ReminderTexts(TextsMixin):
         )
         return text, menu(*arrange_in_rows(other_zone_buttons), [self.reminder_button()])
 
+    def time_meanings(self, minute: int, zone: str) -> Menu:
+        """Ask whether a typed time is the reader's current time, which puts them in ``zone``, or is for a reminder."""
+        time = format_clock(minute)
+        return self._say("time-meaning", time=time), menu(
+            [(self._say("button-time-now", time=time), f"/daily zone {zone}")],
+            [(self._say("button-remind-at", time=time), f"/daily remind {time}")],
+        )
+
+    def zone_offer(self, zone: str) -> Menu:
+        """Ask whether a typed place is the reader's time zone."""
+        return self._say("zone-offer"), menu(
+            [(f"🌍 {zones.name(self._language, zone)}", f"/daily zone {zone}")]
+        )
+
     def remind_ask(self, timestamp: int) -> Html:
         """Offer a daily reminder at the given Unix time. This renders a notice that only earlier releases wrote."""
         return self._say("remind-ask", time=self._language.time_of_day(timestamp))

@@ -11,6 +11,7 @@ from codemojex.texts.buttons import Menu, menu, share_url
 from codemojex.texts.deep_links import game_payload
 from codemojex.texts.language import Language, TextsMixin, rows
 from codemojex.texts.markup import Html
+from codemojex.texts.names import full_names
 
 _MAX_NAMES = 10  # the maximum number of names in a list
 _MAX_REMOVE_BUTTONS = 20
@@ -41,10 +42,10 @@ class RoomTexts(TextsMixin):
             auto_start_size: the number of members at which a game starts automatically, if set.
             is_owner: the reader is the owner, and may set that number.
         """
-        names = [self._language.name(member.name, member.player_id) for member in members]
+        names = full_names(self._language, members)
         labels = [
-            self._say("room-busy", name=name) if member.player_id in busy_ids else name
-            for name, member in zip(names, members, strict=True)
+            self._say("room-busy", name=names[id]) if id in busy_ids else names[id]
+            for id in (member.player_id for member in members)
         ]
         lines = [self._say("room-here", names=_list_names(self._language, labels))]
         if auto_start_size is not None:
@@ -70,13 +71,9 @@ class RoomTexts(TextsMixin):
             else (self._say("room-friends", size), f"/invite {size}")
             for size in _auto_start_sizes(members)
         ]
+        names = full_names(self._language, members)
         removals = [
-            [
-                (
-                    self._say("room-put-out", name=self._language.name(member.name, member.player_id)),
-                    f"/invite out {member.player_id}",
-                )
-            ]
+            [(self._say("room-put-out", name=names[member.player_id]), f"/invite out {member.player_id}")]
             for member in members[1 : 1 + _MAX_REMOVE_BUTTONS]
         ]
         return menu(first_row, sizes, *removals, [(self._say("room-new-code"), "/invite new"), leave_button])
@@ -151,8 +148,10 @@ def _auto_start_sizes(members: Sequence[Member]) -> list[int]:
 def _other_members(language: Language, others: Sequence[Member]) -> Html:
     if not others:
         return language.say("joined-alone")
-    names = [language.name(other.name, other.player_id) for other in others]
-    return language.say("joined-with", names=_list_names(language, names))
+    names = full_names(language, others)
+    return language.say(
+        "joined-with", names=_list_names(language, [names[other.player_id] for other in others])
+    )
 
 
 def _list_names(language: Language, names: Sequence[Html]) -> Html:

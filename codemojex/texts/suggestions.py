@@ -52,6 +52,11 @@ class SuggestionTexts(TextsMixin):
             return None
         return self._suggest([f"/{name}", *arguments]) or self._suggest([f"/{name}"])
 
+    def suggest_option(self, text: str) -> Suggestion | None:
+        """Suggest a new game for a message that only names a level, a mode or a theme."""
+        option = options.named_option(text[:MAX_CALLBACK_BYTES].strip(" .!?"))
+        return None if option is None else self._suggest(["/new", option[1]])
+
     def suggest_fix(self, refusal: GuessRefused | GameRefused, text: str) -> Suggestion | None:
         """Suggest a corrected form of the message ``text``, if it was refused for a likely typo."""
         match refusal:

@@ -16,6 +16,10 @@ from codemojex.texts.markup import to_plain_text
 _MINUTES_PER_DAY = 24 * 60
 _MAX_TIME_WORDS = 5  # as in "8 : 30 p. m."
 _MAX_PLACE_WORDS = 6  # as in "Rio de Janeiro time every day"
+_MAX_ANSWER_LENGTH = 64
+_MARKED_NUMBER = re.compile(
+    r"[0-9][0-9\s]*[^0-9\s,]"
+)  # unlike "8pm" or "13.45", bare numbers are likelier to be keys
 _SPACED_MERIDIEM = re.compile(r"\b([ap])\.? m\b\.?", re.IGNORECASE)  # its "a" is a filler in some languages
 
 
@@ -76,6 +80,17 @@ def read_time(words: Sequence[str]) -> tuple[int, Sequence[str]] | None:
         if (minute := _parse_minute_of_day(words[:length])) is not None:
             return minute, words[length:]
     return None
+
+
+def find_time(text: str) -> int | None:
+    """Return the minute of the day if a short message is a time, or has one with a colon among other words."""
+    if len(text) > _MAX_ANSWER_LENGTH or not _MARKED_NUMBER.search(text):
+        return None
+    words = translate_keywords([word.rstrip("?") for word in text.split()])
+    if (time := read_time(words)) is not None and not time[1]:
+        return time[0]
+    with_colon = (read_time(words[start:]) for start, word in enumerate(words) if ":" in word)
+    return next((time[0] for time in with_colon if time is not None), None)
 
 
 def _parse_minute_of_day(words: Sequence[str]) -> int | None:

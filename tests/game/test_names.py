@@ -19,6 +19,8 @@ from codemojex.game.names import distinct_names
             [("Anna Kowalska", None), ("Christopher Lee", None), ("Christopher", "Ng")],
             ["Anna", "Christopher L.", "Christopher N."],
         ),
+        ([("Bo", None), ("Bo", None), ("Bo (2)", None)], ["Bo", "Bo (3)", "Bo (2)"]),
+        ([("Bo", "Wolfeschlegelsteinhausen")] * 2, ["Bo Wolfeschlegelste…", "Bo Wolfeschlegelste… (2)"]),
     ],
 )
 def test_distinct_names(people, expected):

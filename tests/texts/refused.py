@@ -56,6 +56,7 @@ SAMPLE_REFUSALS: list[GuessRefused | GameRefused] = [
     refusals.UnknownArgument("/top", "<b>\u202e", ("today", "all")),
     refusals.NoSuchRoom("</code>" * 50),
     refusals.LeavesRace(7),
+    refusals.TopicUnknown("/new </code>"),
     refusals.NoSuchChallenge("x"),
     refusals.DayOver("2026-11-29"),
     refusals.BadMinutes("9" * 4_000, 1, 1_440),

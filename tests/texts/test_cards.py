@@ -74,7 +74,7 @@ def test_no_line_of_a_heading_wraps_on_a_phone(code: str, kind: dict[str, object
 
 def test_a_group_card_shows_the_time_standings_guesses_and_instructions() -> None:
     players = (makers.row("Ada", hints=1), makers.row("Bob", 6, rank=2))
-    card = makers.card(makers.game(minutes=15), makers.line("Bob"), player_id=None, players=players)
+    card = makers.card(makers.game(minutes=15), makers.line("Bob", 1, 6), player_id=None, players=players)
 
     assert card_text(card, minutes=3) == (
         "🔐 Hard level · ⏳ until 12:15 UTC\n"
@@ -183,10 +183,11 @@ def test_card_shows_a_count_of_the_players_who_do_not_fit() -> None:
 
 @pytest.mark.slow
 @given(name=st.text(min_size=1, max_size=80), code=st.sampled_from(LANGUAGES), mode=st.sampled_from(Mode))
+@example(name="\u05d0&&&&" + "@\u0301" * 7, code="ru", mode=Mode.CLASSIC)
 @settings(deadline=None)
 def test_fifty_guesses_fit_on_a_card_with_any_player_names(name: str, code: str, mode: Mode) -> None:
-    feed = [makers.line(name, n, exact=1, misplaced=2) for n in range(MAX_FEED_LINES)]
-    crowd = [makers.row(name, n, rank=n + 1, exact=1, misplaced=2) for n in range(40)]
+    feed = [makers.line(name, n, 9_950 + n, exact=1, misplaced=2) for n in range(MAX_FEED_LINES)]
+    crowd = [makers.row(name, n, rank=n + 1, exact=1, misplaced=2) for n in range(100)]
 
     card = makers.card(
         makers.game(mode, minutes=90), *feed, player_id=None, players=crowd, vote=Vote(5, 21), pages=3

@@ -382,6 +382,20 @@ class PrivateOnly(GameRefused):
     reason = "private_only"
 
 
+class TopicUnknown(GameRefused):
+    """A button in a forum is so old that Telegram no longer says which topic it is in.
+
+    Attributes:
+        command: the button's command, which works if it is typed. It is untrusted input, so escape it.
+    """
+
+    reason = "topic_unknown"
+
+    def __init__(self, command: str) -> None:
+        super().__init__("the button's message is inaccessible")
+        self.command = command
+
+
 class UnderMaintenance(GameRefused):
     """Maintenance mode is on."""
 

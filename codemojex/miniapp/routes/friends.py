@@ -97,12 +97,10 @@ def _link_response(call: Call, token: str) -> web.Response:
 
 async def _load_friends(call: Call) -> Json:
     view = await call.run(friends.overview)
+    names = serializers.names(view.contacts, call.language)
 
     def contacts(players: Iterable[Contact]) -> list[Json]:
-        return [
-            {"key": view.keys[each.player_id], "name": serializers.name(each.name, call.language)}
-            for each in players
-        ]
+        return [{"key": view.keys[each.player_id], "name": names[each.player_id]} for each in players]
 
     return {
         "day": view.day,
@@ -110,7 +108,7 @@ async def _load_friends(call: Call) -> Json:
         "results": [
             {
                 "key": None if row.is_viewer else view.keys[row.player_id],
-                "name": None if row.is_viewer else serializers.name(row.name, call.language),
+                "name": None if row.is_viewer else names[row.player_id],
                 "you": row.is_viewer,
                 "progress": row.progress,
                 "guesses": row.guesses or None,

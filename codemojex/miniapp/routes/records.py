@@ -74,10 +74,12 @@ async def get_leaderboard(call: Call) -> web.Response:
 
 
 def _board(call: Call, board: PointsBoard | LeaderBoard) -> Json:
+    names = serializers.names(filter(None, (*board.rows, board.mine)), call.language)
+
     def serialize(row: PointsRow | Leader) -> Json:
         return {
             "rank": row.rank,
-            "name": None if row.name is None else serializers.name(row.name, call.language),
+            "name": names.get(row.player_id),
             "you": row.player_id == call.actor.id,
             "value": row.points if isinstance(row, PointsRow) else row.rating,
         }

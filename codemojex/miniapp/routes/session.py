@@ -33,7 +33,7 @@ async def get_session(call: Call) -> web.Response:
             "checks_drafts": session.checks_drafts,
             "game": session.game and serializers.game(session.game, player_language),
             "room": session.room and serializers.room(session.room, player_language, call.services.bot),
-            "rivals": [serializers.rivalry(standing, player_language) for standing in session.rivals],
+            "rivals": serializers.rivalries(session.rivals, player_language),
             "group": None if call.actor.private else {"title": call.actor.chat.title or ""},
             "daily": {
                 "day": session.day,

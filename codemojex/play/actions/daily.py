@@ -91,8 +91,8 @@ def set_zone(ctx: Context, zone: str) -> Reminder:
 
 
 @action(private_only=True)
-def set_clock(ctx: Context, minute: int, fallback_zones: Sequence[str] = zones.POPULAR_ZONES) -> Reminder:
-    """Infer the player's time zone from the minute of the day that their clock shows.
+def zone_for_clock(ctx: Context, minute: int, fallback_zones: Sequence[str] = zones.POPULAR_ZONES) -> str:
+    """Infer the player's time zone from the minute of the day that their clock shows. This stores nothing.
 
     Raises the same errors as `remind_at`.
 
@@ -100,17 +100,15 @@ def set_clock(ctx: Context, minute: int, fallback_zones: Sequence[str] = zones.P
         fallback_zones: the zones to try, in order, if neither their current zone nor DAILY_TZ shows that time.
     """
     _check_minute(minute)
-    player_id = _prepare_subscriber(ctx)
     # UTC is skipped as a candidate, because almost no region uses it all year.
-    preferred_zones = [zone for zone in (_reminder(ctx, player_id).zone, ctx.rules.tz) if zone != "UTC"]
-    reminders.set_zone(
-        ctx.tx,
-        player_id,
-        zones.zone_for_clock(minute, ctx.at, [*preferred_zones, *fallback_zones]),
-        ctx.now,
-        ctx.rules.tz,
-    )
-    return _reminder(ctx, player_id)
+    preferred_zones = [zone for zone in (_reminder(ctx, ctx.actor.id).zone, ctx.rules.tz) if zone != "UTC"]
+    return zones.zone_for_clock(minute, ctx.at, [*preferred_zones, *fallback_zones])
+
+
+@action(private_only=True)
+def set_clock(ctx: Context, minute: int, fallback_zones: Sequence[str] = zones.POPULAR_ZONES) -> Reminder:
+    """Set the player's time zone to `zone_for_clock`."""
+    return set_zone(ctx, zone_for_clock(ctx, minute, fallback_zones))
 
 
 def check_zone(zone: str) -> None:

@@ -51,6 +51,11 @@ class FriendsView:
         """The player's friends."""
         return [Contact(row.player_id, row.name) for row in self.results if not row.is_viewer]
 
+    @property
+    def contacts(self) -> list[Contact]:
+        """Every other player who is listed."""
+        return [*self.friends, *self.received, *self.sent, *self.suggestions]
+
     def find(self, key: str, contacts: Iterable[Contact]) -> Contact | None:
         """Return the one of ``contacts`` that has this key, if any."""
         return next((contact for contact in contacts if self.keys[contact.player_id] == key), None)

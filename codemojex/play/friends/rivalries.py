@@ -30,6 +30,7 @@ from sqlalchemy import (
 )
 
 from codemojex.game.duels import DuelResult, DuelScore, Outcome, outcome
+from codemojex.play.friends.friendships import Contact
 from codemojex.play.people.players import full_name
 from codemojex.play.rooms.games import is_valid_id
 from codemojex.store.predicates import IS_CLOSED
@@ -50,6 +51,11 @@ class Rivalry:
     name: str
     score: DuelScore
     last_duel: int
+
+    @property
+    def rival(self) -> Contact:
+        """The rival's id and name."""
+        return Contact(self.rival_id, self.name)
 
 
 @dataclass(frozen=True, slots=True)

@@ -110,7 +110,7 @@ def read(ctx: Context) -> AppSession:
     return AppSession(
         registered_at=profile.registered_at,
         language=profile.settings.get("language")
-        or language_for(None if actor.person is None else actor.person.language),
+        or language_for((actor.person and actor.person.language) or profile.language),
         learning=experience.is_learning,
         checks_drafts=profile.settings.get("check") != "off",
         game=game,

@@ -29,6 +29,7 @@ class Profile:
     """A player's stored state. The defaults describe a person who has never played.
 
     Attributes:
+        language: the one that Telegram last reported.
         settings: see `preferences.chosen`.
         sender: what decides where their guesses go. Their name and their pins are not read.
         solo_game_id: the open game of their private chat, if any.
@@ -37,6 +38,7 @@ class Profile:
     """
 
     registered_at: datetime | None = None
+    language: str | None = None
     settings: Mapping[str, str] = field(default_factory=dict)
     sender: SenderState = field(default_factory=SenderState)
     solo_game_id: int | None = None
@@ -109,6 +111,7 @@ def experiences(
 def _as_profile(row: AnyRow, has_rivals: bool) -> Profile:
     return Profile(
         registered_at=row.created_at,
+        language=row.language,
         settings=chosen_values(row, PERSONAL_SETTINGS),
         sender=SenderState(reachable=row.unreachable_at is None, daily=row.daily, is_in_room=row.is_in_room),
         solo_game_id=row.solo_game_id,

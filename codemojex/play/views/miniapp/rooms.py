@@ -23,7 +23,7 @@ def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnap
     room_members_by_id = members_by_room(tx, {row.id for row in rows})
     # Build each room's member list only once, so that the cost stays low when all members of a large room request it.
     names = {
-        id: [RoomMember(member.name, you=False) for member in room_members]
+        id: [RoomMember(member.player_id, member.name, you=False) for member in room_members]
         for id, room_members in room_members_by_id.items()
     }
     indexes = {
@@ -34,7 +34,7 @@ def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnap
     snapshots_by_player = {}
     for row in rows:
         room_members, index = names[row.id].copy(), indexes[row.player_id]
-        room_members[index] = RoomMember(room_members[index].name, you=True)
+        room_members[index] = RoomMember(row.player_id, room_members[index].name, you=True)
         snapshots_by_player[row.player_id] = RoomSnapshot(
             row.id, row.code, index == 0, tuple(room_members), row.game_id, _last_race(row)
         )

@@ -67,6 +67,7 @@ class SharedGames:
             rows.append(own_row)
         return tuple(
             PlayerRow(
+                row.player_id,
                 row.name,
                 row.player_id == seat.player_id,
                 row.guesses,
@@ -81,6 +82,7 @@ class SharedGames:
         game = seat.game
         return tuple(
             FeedGuess(
+                row.player_id,
                 full_name(row.first_name, row.last_name),
                 row.player_id == seat.player_id,
                 tuple(row.symbols),

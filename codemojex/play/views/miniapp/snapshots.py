@@ -48,6 +48,7 @@ class OwnGuess:
 class FeedGuess:
     """A guess on a group's board."""
 
+    player_id: int
     name: str
     you: bool
     symbols: tuple[str, ...]
@@ -58,6 +59,7 @@ class FeedGuess:
 class PlayerRow:
     """A player's progress in a shared game. ``score`` is that of their best guess."""
 
+    player_id: int
     name: str
     you: bool
     guesses: int
@@ -189,6 +191,7 @@ class GameSnapshot:
 class RoomMember:
     """A member of a friends' room."""
 
+    player_id: int
     name: str
     you: bool
 

@@ -78,6 +78,7 @@ refused-bad-minutes = “{ $option }” isn't a valid time limit. Choose { $leas
 ## Hints and pins
 
 refused-hint-just-given = You've just had a hint. Tap again if you want another.
+refused-topic-unknown = This button is too old for me to tell which topic it's in. Send { $command } here instead.
 refused-no-hints-left =
     { $n ->
         [1] You've used your only hint in this game.

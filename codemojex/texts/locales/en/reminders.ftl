@@ -15,6 +15,10 @@ zone-ask =
     🌍 <b>What time is it where you are?</b>
     Tap your current time below, or send your city like this: <code>/daily zone London</code>
 zone-unknown = I couldn't find a time zone for “{ $place }”.
+zone-offer = Is that your time zone? Tap the button to set it.
+time-meaning = Is it { $time } where you are, or shall I remind you of the daily puzzle then?
+button-time-now = 🌍 It's { $time } here
+button-remind-at = 🔔 Remind me at { $time }
 zone-set = 🌍 Time zone: <b>{ $zone }</b>. It's { $time } there now.
 zone-others = Daylight saving time varies by country. If one of these fits you better, tap it.
 button-reminder = ⏰ Daily reminder

@@ -78,6 +78,7 @@ refused-bad-minutes = «{ $option }» no sirve como tiempo límite. Elige de { $
 ## Pistas y emojis fijados
 
 refused-hint-just-given = Acabas de recibir una pista. Toca otra vez si quieres otra.
+refused-topic-unknown = Este botón es muy antiguo y no sé en qué tema está. Envía { $command } aquí.
 refused-no-hints-left =
     { $n ->
         [1] Ya usaste tu única pista en esta partida.

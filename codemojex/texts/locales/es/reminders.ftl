@@ -15,6 +15,10 @@ zone-ask =
     🌍 <b>¿Qué hora es donde estás?</b>
     Toca tu hora actual o envía tu ciudad así: <code>/daily zona Bogotá</code>
 zone-unknown = No encontré la zona horaria de «{ $place }».
+zone-offer = ¿Es tu zona horaria? Toca el botón para elegirla.
+time-meaning = ¿Son las { $time } donde estás, o quieres que te avise a esa hora?
+button-time-now = 🌍 Aquí son las { $time }
+button-remind-at = 🔔 Avisarme a las { $time }
 zone-set = 🌍 Zona horaria: <b>{ $zone }</b>. Hora actual: { $time }.
 zone-others = El horario de verano cambia según el país. Si una de estas zonas te corresponde mejor, tócala.
 button-reminder = ⏰ Recordatorio

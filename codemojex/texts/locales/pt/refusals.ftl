@@ -78,6 +78,7 @@ refused-bad-minutes = “{ $option }” não serve como tempo limite. Escolha de
 ## Hints and pins
 
 refused-hint-just-given = Você acabou de receber uma dica. Toque de novo se quiser outra.
+refused-topic-unknown = Este botão é muito antigo, e não sei em qual tópico ele está. Envie { $command } aqui.
 refused-no-hints-left =
     { $n ->
         [1] Você já usou sua única dica nesta partida.

@@ -15,6 +15,10 @@ zone-ask =
     🌍 <b>Que horas são aí?</b>
     Toque no seu horário abaixo ou mande sua cidade, assim: <code>/daily fuso São Paulo</code>
 zone-unknown = Não encontrei o fuso horário de “{ $place }”.
+zone-offer = Esse é o seu fuso horário? Toque no botão para escolher.
+time-meaning = São { $time } aí, ou você quer um lembrete nesse horário?
+button-time-now = 🌍 Aqui são { $time }
+button-remind-at = 🔔 Lembrete às { $time }
 zone-set = 🌍 Fuso horário: <b>{ $zone }</b>. Hora local: { $time }.
 zone-others = O horário de verão varia de país para país. Se uma destas opções servir melhor, toque nela.
 button-reminder = ⏰ Lembrete diário
