@@ -5,7 +5,7 @@
 /** @import { Contact, Friends, Game, Notes, Review, Room, Session, Settings, Stats } from "./types.js" */
 
 /** @typedef {"friends" | "manage-friends" | "remove-friend" | "replace-link"} FriendsSheet */
-/** @typedef {FriendsSheet | "games" | "levels" | "menu" | "help" | "stats" | "settings" | "rivals" | "hint" | "give-up" | "replace" | "leave" | "start-chat"} Sheet */
+/** @typedef {FriendsSheet | "games" | "levels" | "menu" | "help" | "stats" | "settings" | "rivals" | "hint" | "give-up" | "replace" | "leave" | "leave-race" | "start-chat"} Sheet */
 /** @typedef {"outside" | "expired" | "banned" | "maintenance" | "not-member" | "unrecognized" | "link" | "gone" | "forgotten" | "offline" | "unreachable" | "down" | "broken" | "wait" | "busy"} ProblemKind */
 /** @typedef {{ level?: string, mode?: string, theme?: string }} GameOptions */
 
@@ -14,6 +14,8 @@ const initial = {
   room: /** @type {Room | null} */ (null),
   /** The code of the room that the player has just lost their place in, until they have read about it. */
   formerRoom: /** @type {string | null} */ (null),
+  /** The server's question whether to leave a race, and the action that does so. */
+  raceQuestion: /** @type {{ text: string, confirm: () => void } | null} */ (null),
   game: /** @type {Game | null} */ (null),
   stats: /** @type {Stats | "failed" | null} */ (null),
   /** The level that the stats chart shows, if the player has picked one. */

@@ -5,6 +5,7 @@ import { ApiError } from "../net/api.js";
 import { haptic } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { call, command, isMaintenance, toast, unlessDone } from "./feedback.js";
+import { confirmLeavingRace } from "./leaving.js";
 import { flushNotes } from "./notebook.js";
 import { open, receive, refreshSession, setCurrentGame } from "./sync.js";
 
@@ -85,10 +86,12 @@ export function replaceGame() {
  * @param {string} name
  */
 export function rematch(id, name) {
-  return command(async () => {
-    const { status } = await enter("POST", `api/games/${id}/rematch`);
-    if (status === "pending") toast(t("rematch-pending", { name: isolate(name) }));
-  });
+  return command(() =>
+    confirmLeavingRace(async (query) => {
+      const { status } = await enter("POST", `api/games/${id}/rematch${query}`);
+      if (status === "pending") toast(t("rematch-pending", { name: isolate(name) }));
+    }),
+  );
 }
 
 /** @param {Game} game */

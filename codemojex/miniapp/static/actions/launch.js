@@ -11,6 +11,7 @@ import { call, command, explain, outageKind, reportIfFatal, toast } from "./feed
 import { loadInviter } from "./friends.js";
 import { enter } from "./games.js";
 import { resumeSendingGuesses } from "./guesses.js";
+import { confirmLeavingRace } from "./leaving.js";
 import { resumeSavingNotes } from "./notebook.js";
 import { enterRoom, showRoom } from "./room.js";
 import { connect, open, setRoom } from "./sync.js";
@@ -83,7 +84,9 @@ async function openFirstScreen({ launch: link, daily, game, room, group, registe
   if ((link?.kind === "game" || link?.kind === "rematch") && (await followGameLink(link))) return;
   if (link?.kind === "solo") await enter("POST", "api/games", { solo: true });
   else if (link?.kind === "challenge")
-    await enter("POST", `api/challenges/${encodeURIComponent(link.code ?? "")}`);
+    await confirmLeavingRace((query) =>
+      enter("POST", `api/challenges/${encodeURIComponent(link.code ?? "")}${query}`),
+    );
   else if (link?.kind === "room") await enterRoom(link.code ?? "");
   else if (link?.kind === "daily" || daily.opens_first) await openDaily(daily);
   else if (group && game?.playing && !registeredAt) await enter("POST", "api/games", { group: true });
@@ -108,8 +111,10 @@ async function openDaily({ expired_game_id: id }) {
  */
 async function followGameLink({ kind, code }) {
   if (kind === "game") return openIfAvailable(Number(code));
-  const response = await enter("POST", `api/games/${code}/rematch`).catch(ignoreRefusal);
-  if (response?.game) return true;
+  const response = await confirmLeavingRace((query) =>
+    enter("POST", `api/games/${code}/rematch${query}`),
+  ).catch(ignoreRefusal);
+  if (response?.game || state.sheet === "leave-race") return true;
   const isOpen = await openIfAvailable(Number(code));
   const rival = state.game?.rival;
   if (rival && response?.status === "pending") toast(t("rematch-pending", { name: isolate(rival.name) }));

@@ -7,6 +7,7 @@ import { share } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { call, command, toast, unlessDone } from "./feedback.js";
 import { enter } from "./games.js";
+import { confirmLeavingRace } from "./leaving.js";
 import { askForMessages } from "./messages.js";
 import { connect, forgetRace, setRoom } from "./sync.js";
 
@@ -30,9 +31,15 @@ export const createRoom = () => command(async () => setRoom((await call("PUT", "
  * Join a room, and its game if one is in progress.
  * @param {string} code
  */
-export async function enterRoom(code) {
+export const enterRoom = (code) => confirmLeavingRace((query) => requestEntry(code, query));
+
+/**
+ * @param {string} code
+ * @param {string} query
+ */
+async function requestEntry(code, query) {
   /** @type {{ room: Room }} */
-  const { room } = await call("POST", `api/rooms/${encodeURIComponent(code)}/members`);
+  const { room } = await call("POST", `api/rooms/${encodeURIComponent(code)}/members${query}`);
   forgetRace();
   setRoom(room);
   if (room.game_id === null) showRoom();

@@ -10,13 +10,19 @@ export const commonHeaders = { Authorization: `tma ${initData}`, "Accept-Languag
 
 export class ApiError extends Error {
   /**
-   * @param {{ reason?: string, message?: string }} error The API's error object; empty if there was none.
+   * @param {{ reason?: string, message?: string, game_id?: number }} error The API's error object; empty if there was none.
    * @param {number} status 0 if no response arrived.
    * @param {number} retryAfterMs
    */
-  constructor({ reason = "unreachable", message = "" } = {}, status = 0, retryAfterMs = 0) {
+  constructor(
+    { reason = "unreachable", message = "", game_id: gameId = 0 } = {},
+    status = 0,
+    retryAfterMs = 0,
+  ) {
     super(message);
     this.reason = reason;
+    /** The race that a `leaves_race` error is about. */
+    this.gameId = gameId;
     this.status = status;
     this.retryAfterMs = retryAfterMs;
     /** Whether the request was rate limited. */

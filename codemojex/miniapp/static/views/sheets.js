@@ -60,7 +60,7 @@ export function sheet() {
 
 /** @returns {Content | null} */
 function contentOf() {
-  const { game, session, friendToRemove } = state;
+  const { game, session, friendToRemove, raceQuestion } = state;
   switch (state.sheet) {
     case "games":
       return session && [t("games"), gamesMenu(session)];
@@ -114,6 +114,10 @@ function contentOf() {
       return [t("replace-title"), confirm(t("replace-text"), t("replace-confirm"), replaceGame)];
     case "leave":
       return [t("leave-title"), confirm(t("leave-text"), t("room-leave"), leaveRoom, t("leave-cancel"))];
+    case "leave-race":
+      return (
+        raceQuestion && [t("leave-title"), confirm(raceQuestion.text, t("room-leave"), raceQuestion.confirm)]
+      );
     case "start-chat":
       return [
         t("allow-messages"),
