@@ -32,6 +32,7 @@ class Break:
 
 
 BREAKS: list[Break] = [
+    Break(GAME, "If a flow of yours leaves a race after guessing in it"),
     Break(EMQ, "If an `EmqBackend` has no `OUTBOX` option"),
     Break(EMQ, "If a GET view on SQLite with `ATOMIC_REQUESTS`"),
     Break(EMQ, "If a test under `manage.py test` must reach the configured server"),

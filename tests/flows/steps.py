@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 
+from tests.support.wording import message_text
+
 # What remains after a deletion: the confirmation notice, and the record that deduplicates the update.
 KEPT_AFTER_FORGET = {"told_once.chat_id", "notices.chat_id", "updates.chat_id"}
 
@@ -16,6 +18,16 @@ async def create_room(game, *names):
     for name in names:
         await (await game.person(name)).starts(f"r_{code}")
     return code
+
+
+async def confirm_leaving(player):
+    """Answer yes to the question whether to leave a race."""
+    await player.presses(message_text("room-leave"), on=player.chat.messages[-1])
+
+
+async def leave_race(player):
+    await player.says("/leave")
+    await confirm_leaving(player)
 
 
 async def change_gate(game, change):

@@ -10,7 +10,7 @@ from codemojex.play.lifecycle import votes
 from codemojex.store import schema
 from emq import mint
 from tests.flows.dailies import TUESDAY_NOON, wrong_guesses
-from tests.flows.steps import crack, create_room
+from tests.flows.steps import confirm_leaving, crack, create_room, leave_race
 from tests.support.statements import rows
 from tests.support.wording import message_text
 
@@ -167,11 +167,12 @@ async def challenge_link(game):
 
 
 async def send_leave(_, player):
-    await player.says("/leave")
+    await leave_race(player)
 
 
 async def press_leave(_, player):
     await player.presses("/leave")
+    await confirm_leaving(player)
 
 
 async def leave_in_app(_, player):
@@ -180,16 +181,20 @@ async def leave_in_app(_, player):
 
 async def open_challenge(game, player):
     await player.starts(await challenge_link(game))
+    await confirm_leaving(player)
 
 
 async def open_challenge_in_app(game, player):
-    await player.open_app((await challenge_link(game)).replace("?start=", "?startapp="))
+    code, app = (await challenge_link(game)).rpartition("=c_")[2], await player.open_app()
+    await app.client.call("POST", f"api/challenges/{code}?leave_race={app.board.id}")
+    await app.close()
 
 
 async def join_another_room(game, player):
     cy = await game.person("Cy")
     await cy.says("/invite")
     await player.starts(cy.chat.shared_link)
+    await confirm_leaving(player)
 
 
 async def be_removed(game, player):
@@ -230,7 +235,7 @@ async def test_a_player_who_has_left_is_not_charged_when_the_others_give_up(game
     ada, bo, played = await start_race(game)
     await miss(bo)
 
-    await bo.says("/leave")
+    await leave_race(bo)
     await ada.says("/giveup")
 
     assert await outcome(game, bo, played) == (None, False)
@@ -238,7 +243,7 @@ async def test_a_player_who_has_left_is_not_charged_when_the_others_give_up(game
 
 async def leave_and_return(game, player):
     ada = await game.person("Ada")
-    await player.says("/leave")
+    await leave_race(player)
     await ada.says("/invite")
     await player.starts(ada.chat.shared_link)
     await run_out_of_time(game, player)
@@ -246,7 +251,7 @@ async def leave_and_return(game, player):
 
 async def leave_without_guesses(game, player):
     await miss(player, EASY.guesses)
-    await player.says("/leave")
+    await leave_race(player)
     await run_out_of_time(game, player)
 
 
@@ -273,7 +278,7 @@ async def give_up_together(game, player):
 
 
 async def leave_and_be_beaten(game, player):
-    await player.says("/leave")
+    await leave_race(player)
     await be_beaten(game, player)
 
 
@@ -326,7 +331,7 @@ async def test_the_first_level_blind_games_and_group_games_are_never_rated(game,
 @pytest.mark.parametrize("end", [win, give_up, replace_game, run_out_of_guesses])
 async def test_a_challenge_is_never_rated(game, end):
     bo = await game.person("Bo")
-    await open_challenge(game, bo)
+    await bo.starts(await challenge_link(game))
     played = bo.chat.played
     await miss(bo)
 
@@ -335,7 +340,11 @@ async def test_a_challenge_is_never_rated(game, end):
     assert (await outcome(game, bo, played))[0] is None
 
 
-@pytest.mark.parametrize("end", [win, run_out_of_guesses, send_leave])
+async def pause_daily(_, player):
+    await player.says("/leave")
+
+
+@pytest.mark.parametrize("end", [win, run_out_of_guesses, pause_daily])
 async def test_the_daily_is_never_rated(game, end):
     ada = await game.person("Ada")
     await ada.says("/daily")

@@ -9,7 +9,7 @@ import pytest
 import emq
 from codemojex.play.lifecycle import votes
 from codemojex.play.rooms import members
-from tests.flows.steps import create_room
+from tests.flows.steps import confirm_leaving, create_room, leave_race
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
 FORGET = "/privacy forget yes"
@@ -55,8 +55,9 @@ async def test_a_race_ends_if_the_votes_of_the_remaining_players_are_a_majority(
         cy = await game.person("Cy")
         await cy.says("/invite")
         await bo.says(f"/join {cy.last.split('start=r_')[1][:6]}")
+        await confirm_leaving(bo)
     else:
-        await bo.says(FORGET if way == "deletion" else way)
+        await (bo.says(FORGET) if way == "deletion" else leave_race(bo))
 
     assert not game.games[0].open
     assert ada.saw(game.games[0].secret)
@@ -68,7 +69,7 @@ async def test_the_message_of_a_vote_shows_the_new_majority(game, command):
     await ada.says("/giveup")
     assert "1 of 3" in vote_shown(ada.chat)
 
-    await di.says(command)
+    await (di.says(FORGET) if command == FORGET else leave_race(di))
 
     assert game.games[0].open
     assert "1 of 2" in vote_shown(ada.chat)
@@ -95,7 +96,8 @@ async def test_the_last_of_two_counts_is_shown_although_the_first_was_still_pend
 
 async def test_the_vote_of_a_player_who_rejoins_counts_again(game):
     code, ada, bo, _ = await start_race(game, "Bo", "Cy")
-    await bo.says("/giveup", "/leave")
+    await bo.says("/giveup")
+    await leave_race(bo)
     assert "0 of 2" in vote_shown(ada.chat)
     await ada.says("/giveup")
     assert game.games[0].open
