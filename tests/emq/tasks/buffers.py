@@ -27,6 +27,9 @@ class Shop:
         return self
 
     def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
         self.app._producer.close()
         self._reader.close()
 

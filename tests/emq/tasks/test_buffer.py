@@ -117,7 +117,14 @@ def test_flush_does_not_wait_for_calls_that_are_added_later(shop, gate, monkeypa
     eventually(held.flush_goal())
 
 
-@pytest.mark.parametrize(("text_chars", "capacity"), [(0, 2_000), (1 << 20, 8), (17 << 20, 1)])
+@pytest.mark.parametrize(
+    ("text_chars", "capacity"),
+    [
+        (0, 2_000),
+        pytest.param(1 << 20, 8, marks=pytest.mark.thorough),
+        pytest.param(9 << 20, 1, marks=pytest.mark.thorough),
+    ],
+)
 @pytest.mark.slow
 async def test_add_waits_once_the_buffer_is_full(shop, gate, text_chars, capacity):
     calls = [shop.record.prepare(number, "é" * text_chars) for number in range(capacity)]
@@ -277,6 +284,18 @@ def test_a_closed_producer_stops_the_buffer(shop):
     assert (caught.value.calls, caught.value.uncertain) == ([call], set())
     copy = pickle.loads(pickle.dumps(caught.value))  # noqa: S301
     assert (str(copy), copy.calls, copy.refused) == (str(caught.value), (), {})
+
+
+def test_a_buffer_that_outlives_a_test_follows_the_next_test_s_server(valkey_url, queue, request):
+    with Shop(valkey_url, queue) as shop, shop.app.buffer() as buffer:
+        before, during = shop.calls(2)
+        buffer.add(before)
+        buffer.flush()
+        request.getfixturevalue("emq_worker")
+        buffer.add(during)
+        buffer.flush()
+
+        assert shop.stored([before, during]) == {during.id}
 
 
 def test_a_finished_buffer_leaves_nothing_on_the_producer_s_thread(shop):

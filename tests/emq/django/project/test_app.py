@@ -151,8 +151,9 @@ def test_skip_delays_has_one_clock_for_the_queues_of_both_kinds_of_task(run_task
         lambda: double.using(delay=timedelta(seconds=5)).enqueue(1),
         lambda: double.prepare(1).after(double.prepare(2)).enqueue(),
         lambda: app.enqueue_many([double.prepare(1)]),
+        lambda: app.buffer().__enter__().add(double.prepare(1)),
     ],
-    ids=["call", "options", "flow", "batch"],
+    ids=["call", "options", "flow", "batch", "buffer"],
 )
 def test_an_apps_call_is_refused_inside_atomic(emq_worker, in_test_case, enqueue):
     assert transaction.get_connection().in_atomic_block == in_test_case
