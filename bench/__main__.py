@@ -1,6 +1,6 @@
-"""Run the benchmarks. All sections together write bench/README.md, and so does crowd, scaling or idle alone.
+"""Run the benchmarks. All sections together write bench/README.md, and so do some sections alone.
 
-Other runs print their results.
+Those are crowd, scaling, batches and idle. Other runs print their results.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from pathlib import Path
 
 from bench import checks, page, records, scenarios
 from bench.baseline import measuring
+from bench.batches import measuring as batches
 from bench.crowd import measuring as crowd
 from bench.distant import measuring as distant
 from bench.everyday import measuring as everyday
@@ -39,6 +40,7 @@ SECTIONS = (
     "everyday",
     "distant",
     "transactions",
+    "batches",
     "scenarios",
     "idle",
 )
@@ -180,6 +182,9 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
         "everyday": lambda: runtime.run(lambda: everyday.compare(_everyday_plan(options))),
         "distant": lambda: runtime.run(lambda: distant.compare(distant_plan)),
         "transactions": lambda: runtime.run(lambda: transactions.compare(transactions_plan)),
+        "batches": lambda: runtime.run(
+            lambda: batches.compare(batches.SMOKE if options.smoke else batches.Plan())
+        ),
         "idle": lambda: runtime.run(lambda: idle.compare(idle_plan)),
     }[name]
 

@@ -1,4 +1,4 @@
-"""Decide whether the game's runs passed their checks."""
+"""Decide whether a section's runs passed their checks."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ class RunFailed(Exception):
 
 
 def section_failures(section: str, data: Raw) -> list[str]:
-    """Return the failed checks in a section's results. The sections on job queues have none."""
+    """Return the failed checks in a section's results. Most sections on job queues have none."""
     match section:
         case "scenarios":
             return list(swarm_failures(data))
@@ -20,7 +20,17 @@ def section_failures(section: str, data: Raw) -> list[str]:
             return list(crowd_failures(data))
         case "scaling":
             return [f"the audit check {name} failed" for name in data["violations"]]
+        case "batches":
+            return list(batch_failures(data))
     return []
+
+
+def batch_failures(data: Raw) -> Iterator[str]:
+    """Yield the contenders that did not store each event once. A peer may be absent, but emq must not."""
+    for name, runs in data["runs"].items():
+        if wrong := sum(run.get("wrong", 0) for run in runs):
+            yield f"{name}: {wrong:,} events were lost or repeated"
+    yield from (f"{name}: {reason}" for name, reason in data["absent"].items() if name.startswith("emq"))
 
 
 def swarm_failures(data: Raw) -> Iterator[str]:

@@ -18,6 +18,7 @@ _PRODUCT_PATHS = ("codemojex", "emq", "lua", "native", "alembic", "requirements.
 _MEASURED_PATHS = (
     *_PRODUCT_PATHS,
     "bench/baseline",
+    "bench/batches",
     "bench/crowd",
     "bench/distant",
     "bench/everyday",

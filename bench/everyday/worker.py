@@ -41,7 +41,7 @@ class Worker:
         Args:
             warm_up: how many jobs start before the timing does.
         """
-        with self._running(backlog, warm_up + 1) as process:
+        with self.running(BENCH_BACKLOG=str(backlog), BENCH_FIRST_TIMED=str(warm_up + 1)) as process:
             deadline = time.monotonic() + _DRAIN_TIMEOUT_S
             while len(starts := self.starts.read_text().split()) < 2:
                 if process.poll() is not None:
@@ -54,12 +54,10 @@ class Worker:
             yield (backlog - warm_up - 1) / abs(float(starts[1]) - float(starts[0])), process.pid
 
     @contextlib.contextmanager
-    def _running(self, backlog: int, first_timed: int) -> Iterator[subprocess.Popen[bytes]]:
+    def running(self, **variables: str) -> Iterator[subprocess.Popen[bytes]]:
+        """Empty the file of start times, and run the worker during the block, with further environment variables."""
         self.starts.write_text("")
-        env = environment(self.program) | {
-            "BENCH_BACKLOG": str(backlog),
-            "BENCH_FIRST_TIMED": str(first_timed),
-        }
+        env = environment(self.program) | variables
         with (
             self.log.open("wb") as log,
             subprocess.Popen(

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from bench.page import (
     baseline,
+    batches,
     crowd,
     distant,
     everyday,
@@ -34,6 +35,7 @@ MEASURED_APART = {
     "idle": "Idle commands were counted",
     "crowd": "The crowd was measured",
     "scaling": "More processes were measured",
+    "batches": "Batches were measured",
 }
 """The sections that may come from another commit, because no other section is compared with them."""
 
@@ -64,6 +66,7 @@ _SECTIONS = {
     "everyday": _Section(everyday.section, everyday.TITLE, standings=everyday.standings),
     "distant": _Section(distant.section, distant.TITLE, standings=distant.standings),
     "transactions": _Section(transactions.section, transactions.TITLE, standings=transactions.standings),
+    "batches": _Section(batches.section, batches.TITLE),
     "idle": _Section(idle.section, idle.TITLE),
 }
 
