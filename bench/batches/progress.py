@@ -35,7 +35,10 @@ class Progress:
             DriverError: it exited, or took too long.
         """
         deadline = time.monotonic() + _TIMEOUT_S
-        while sum(count for count, _, _ in (batches := _read(worker.starts))) < events:
+        while True:
+            batches = _read(worker.starts)
+            if sum(count for count, _, _ in batches) >= events:
+                break
             if process.poll() is not None:
                 raise DriverError(f"the worker exited: {last_line(worker.log)}")
             if time.monotonic() > deadline:

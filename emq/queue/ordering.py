@@ -6,11 +6,13 @@ can refuse one script call and accept the next. For both reasons, a job can reac
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterator
+from collections.abc import Hashable, Iterator, Sequence
 
 from .batches import CHUNK, CHUNK_BYTES
+from .flows import Child
 from .outgoing import Batch
 from .priorities import APP_RANKS
+from .send_options import SendOptions
 from .validation import encode_payload
 
 
@@ -22,12 +24,13 @@ def ordered_parts(batch: Batch) -> Iterator[slice]:
     A job with a key, and a flow, each take a script call of their own. They still share a part with others of their
     kind, because a round trip for each would be a hundred times slower. A refusal can therefore reorder them.
     """
-    start, part = 0, _Part(batch)
-    for index, options in enumerate(batch.options):
-        if (options.lane is not None or options.key is not None) and not part.admit(index):
-            yield slice(start, index)
-            start, part = index, _Part(batch)
-            part.admit(index)
+    start, part = 0, _Part()
+    if any(options.lane is not None or options.key is not None for options in batch.options):
+        for index, job in enumerate(zip(*batch, strict=True)):
+            if not part.admit(*job):
+                yield slice(start, index)
+                start, part = index, _Part()
+                part.admit(*job)
     yield slice(start, len(batch.ids))
 
 
@@ -48,35 +51,28 @@ def superseded_ids(batch: Batch) -> set[str]:
 class _Part:
     """The lanes and keys that one part of a batch has used so far."""
 
-    def __init__(self, batch: Batch) -> None:
-        self._batch = batch
-        self._options_by_key: dict[tuple[str, str], Hashable] = {}
+    def __init__(self) -> None:
+        self._options_by_key: dict[tuple[str, str], SendOptions] = {}
         self._request_by_lane: dict[tuple[str, str], Hashable] = {}
         self._count_and_bytes_by_queue: dict[str, tuple[int, int]] = {}
 
-    def admit(self, index: int) -> bool:
-        """Note the batch's job at ``index``. Return false if it could overtake an earlier job of this part."""
-        queue, options = self._batch.queues[index], self._batch.options[index]
-        if (
-            options.key is not None
-            and self._options_by_key.setdefault((queue, options.key), options) != options
-        ):
+    def admit(
+        self, queue: str, id: str, payload: str, options: SendOptions, children: Sequence[Child]
+    ) -> bool:
+        """Note a job of the batch. Return false if it could overtake an earlier job of this part."""
+        key, lane = options.key, options.lane
+        if key is not None and self._options_by_key.setdefault((queue, key), options) != options:
             return False
         # A job that is due later enters its lane only then, and the lane of a priority is never an ordered lane.
-        lane = options.lane
         if lane is None or options.is_delayed or options.debounce_ms or lane.startswith(APP_RANKS):
             return True
-        request = self._request_of(index)
+        # This value is equal for two jobs of a lane if one request carries both.
+        request: Hashable
+        if children or key is not None:
+            request = bool(children), options.ttl_ms, options.debounce_ms
+        else:
+            count, size = self._count_and_bytes_by_queue.get(queue, (0, 0))
+            count, size = count + 1, size + len(payload if payload.isascii() else encode_payload(payload))
+            self._count_and_bytes_by_queue[queue] = count, size
+            request = "first script call" if count <= CHUNK and size <= CHUNK_BYTES else id
         return self._request_by_lane.setdefault((queue, lane), request) == request
-
-    def _request_of(self, index: int) -> Hashable:
-        """Return a value that is equal for two jobs of a lane if one request carries both."""
-        queues, _, payloads, options, children = self._batch
-        if children[index]:
-            return "flows"
-        if options[index].key is not None:
-            return options[index].ttl_ms, options[index].debounce_ms
-        count, size = self._count_and_bytes_by_queue.get(queues[index], (0, 0))
-        count, size = count + 1, size + len(encode_payload(payloads[index]))
-        self._count_and_bytes_by_queue[queues[index]] = count, size
-        return "first script call" if count <= CHUNK and size <= CHUNK_BYTES else index

@@ -262,7 +262,7 @@ class Weather:
         faults = ["lost reply", "cut", "outage", "full"]
         fault = self._random.choice(faults if self.is_hopeless else [*faults, *[None] * 6])
         if fault == "lost reply":
-            self._proxy.cut_after_commands(self._random.randint(1, 3))
+            self._proxy.cut_after_commands(1, deliver=self._random.random() < 0.3)
         elif fault == "cut":
             self._proxy.cut_after_bytes(self._random.randint(1, 600))
         elif fault == "outage":
