@@ -254,14 +254,17 @@ class Weather:
     """Arms a random fault of the proxy or the server before each request that a buffer sends."""
 
     def __init__(self, seed, server, proxy):
-        self.is_hopeless = False
+        self.is_hopeless, self._falls_silent = False, seed % 2 == 0
         self._random, self._server, self._proxy = random.Random(seed), server, proxy
         self._loop = asyncio.get_running_loop()
 
     async def send_batch(self, conn, batch):
         faults = ["lost reply", "cut", "outage", "full"]
         fault = self._random.choice(faults if self.is_hopeless else [*faults, *[None] * 6])
-        if fault == "lost reply":
+        if self.is_hopeless and self._falls_silent:
+            await send_batch(conn, batch)
+            await asyncio.Event().wait()
+        elif fault == "lost reply":
             self._proxy.cut_after_commands(1, deliver=self._random.random() < 0.3)
         elif fault == "cut":
             self._proxy.cut_after_bytes(self._random.randint(1, 600))
@@ -360,5 +363,6 @@ async def check_one_block(shop, weather, server, seed, caplog):
     with pytest.raises(emq.NotLanded) as later:
         await buffer.flush()
     assert {*missing} <= {*later.value.calls}, seed
+    assert shop.stored(later.value.calls) <= later.value.uncertain, seed
     assert record.args[0] == len(later.value.calls), seed
     return "logged"
