@@ -12,7 +12,6 @@ from functools import partial
 from types import FrameType
 from typing import Any, TypeAlias, cast
 
-from ..app.annotations import resolve_parameters
 from ..app.job import HeldJob
 from ..errors import MalformedArgument
 from ..integration import Handler, integrations
@@ -35,7 +34,6 @@ from ..support.signatures import accepts
 from .fates import Fate, fate_of
 from .interruptions import Interrupted, was_interrupted
 from .options import Middleware
-from .workload import Batching
 
 log: logging.Logger = logging.getLogger("emq.worker")
 log.addFilter(sanitize_record)  # a handler's error often quotes its payload
@@ -177,27 +175,6 @@ def batch(
             raise BatchFailed(_as_failure(error, jobs), jobs, delay_of) from None
 
     return run
-
-
-def batch_task(
-    batching: Batching,
-    run_other: Work,
-    middleware: Sequence[Middleware],
-    delay_of: Callable[[HeldJob], int],
-) -> Work:
-    """Wrap the handler of a batch task's queue. ``run_other`` runs the job of any other task that is in that queue.
-
-    Raises:
-        MalformedArgument: a middleware says that it takes one job.
-    """
-    for layer in middleware:
-        if next(resolve_parameters(layer)).annotation is HeldJob:
-            raise MalformedArgument(
-                f"a worker's middleware receives a list of jobs in the queue of a batch task, but {layer!r:.80} takes "
-                "one job; let it take either, or move it to emq.App(middleware=[...])"
-            )
-    run_batch = batch(batching.run, middleware, delay_of)
-    return lambda jobs: run_batch(jobs) if batching.fits(jobs[0].payload) else run_other(jobs)
 
 
 def with_middleware(

@@ -16,21 +16,31 @@ import sys
 import threading
 import time
 import traceback
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from concurrent.futures import Executor
 from contextvars import ContextVar, copy_context
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from ..results import Claim
 from .threads import JobThreads
 
-if TYPE_CHECKING:
-    from .claiming.call import Call
-
 _current_slot: ContextVar[Slot | None] = ContextVar("emq_slot", default=None)
 _slot_by_task: dict[asyncio.Task[Any], Slot] = {}
 _slot_by_thread_id: dict[int, Slot] = {}
+
+
+class RunningCall(Protocol):
+    """What a handler's middleware can learn about its call; see `emq.worker.claiming.call.Call`."""
+
+    @property
+    def claim(self) -> Claim: ...
+
+    @property
+    def may_split(self) -> bool: ...
+
+    @property
+    def part(self) -> Sequence[object]: ...
 
 
 class Slot:
@@ -46,7 +56,7 @@ class Slot:
     __slots__ = ("after_threads", "call", "on_start", "open", "pool", "resumed_at", "task", "threads")
 
     task: asyncio.Task[None]
-    call: Call
+    call: RunningCall
     on_start: Callable[[Slot, Awaitable[bool]], Awaitable[object]]
 
     def __init__(self, pool: SlotPool) -> None:
@@ -103,7 +113,7 @@ def current_slot() -> Slot | None:
     return _current_slot.get()
 
 
-def current_call() -> Call | None:
+def current_call() -> RunningCall | None:
     """Return the handler call that the caller belongs to."""
     slot = _current_slot.get()
     return None if slot is None else slot.call

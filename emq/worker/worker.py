@@ -161,7 +161,7 @@ class Worker:
                 self._workload.run or cast(EachHandler, handler), middleware, policies.delay_of
             )
             if batching is not None:
-                work = handlers.batch_task(batching, work, middleware, policies.delay_of)
+                work = batching.work(work, middleware, policies.delay_of)
         self._records = ServerRecords(queue, self._options.lease_ms)
         self._dispatcher = Dispatcher(
             self._decide(work),

@@ -21,24 +21,9 @@ if TYPE_CHECKING:
     from ..queue.jobs import Queue
     from ..queue.projects import Project
     from ..results import Claim, Unrunnable
-    from .handlers import BatchHandler, EachHandler
+    from .batching import Batching
+    from .handlers import EachHandler
     from .options import JobPolicy
-
-
-@dataclass(frozen=True, slots=True)
-class Batching:
-    """How a worker serves the queue of a batch task. `emq.App.batch` describes the options.
-
-    Attributes:
-        fits: returns whether a payload is a call of that task. Any other job in the queue is run on its own.
-        run: the handler for the task's jobs.
-    """
-
-    size: int
-    wait_ms: int
-    concurrency: int
-    fits: Callable[[bytes], bool]
-    run: BatchHandler
 
 
 @dataclass(eq=False, slots=True)

@@ -16,9 +16,10 @@ from ...queue.running_job import current_job
 from ...queue.settling import MIN_KEPT_ID_MS
 from ...results import WAIT_FOR_WORKER, Again, Claim, Dead, Unrunnable
 from ...support.trace_context import TASK_PREFIX
+from ..batching import Batching
 from ..options import JobPolicy
 from ..slots import current_claim
-from ..workload import Batching, Workload
+from ..workload import Workload
 from .batch_runner import BatchRunner
 from .runner import Runner
 
