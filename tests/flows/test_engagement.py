@@ -9,25 +9,15 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from codemojex.monitoring.queries.engagement import Engagement, Returns, engagement
-from codemojex.testing.servers import Databases, conninfo
 from tests.flows.contests import JOIN, PLAY, play
 from tests.flows.dailies import lose_daily, start_daily
+from tests.flows.databases import codemojex_databases  # noqa: F401
 from tests.support.commands import run_codemojex
-from tests.support.postgres import postgres_server
-from tests.support.servers import in_matrix
 
 TZ = "America/New_York"
 MONDAY_EVENING = datetime(2026, 11, 3, 2, tzinfo=UTC)  # in UTC, it is Tuesday
 
 pytestmark = pytest.mark.game(at=MONDAY_EVENING, secret=None, dice=1, usual="", daily_tz=TZ)
-
-
-@pytest.fixture(scope="module", params=["sqlite", in_matrix("postgres")])
-def codemojex_databases(request, tmp_path_factory):
-    server = conninfo(postgres_server()) if request.param == "postgres" else request.param
-    databases = Databases(server, tmp_path_factory.mktemp("databases"))
-    yield databases
-    databases.close()
 
 
 @pytest.fixture(autouse=True)

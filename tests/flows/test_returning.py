@@ -9,6 +9,7 @@ from sqlalchemy import update
 
 from codemojex.play.privacy import forget
 from codemojex.store import schema
+from tests.flows.databases import codemojex_databases  # noqa: F401
 from tests.flows.steps import create_room
 from tests.support.statements import rows
 from tests.support.wording import message_text
@@ -96,6 +97,7 @@ async def test_returning_gives_no_new_hint(game, kind):
 
 @pytest.mark.game(miniapp=True)
 @pytest.mark.parametrize("move", ["guess", "hint"])
+@pytest.mark.thorough
 async def test_returning_gives_nothing_new_in_the_app(game, move):
     seat = await Seat.take(game, "room")
     await seat.bo.says(next(seat.wrong), "/hint")
@@ -138,6 +140,7 @@ async def test_a_guess_returns_a_player_to_that_game_only(game):
     assert [each.player_id < 0 for each in await second.guessed()] == [True]
 
 
+@pytest.mark.thorough
 async def test_a_returning_player_may_vote_because_of_their_earlier_guess(game):
     seat = await Seat.take(game, "group")
     await seat.ada.guesses(next(seat.wrong))

@@ -9,6 +9,7 @@ import pytest
 import emq
 from codemojex.play.lifecycle import votes
 from codemojex.play.rooms import members
+from tests.flows.databases import codemojex_databases  # noqa: F401
 from tests.flows.steps import confirm_leaving, create_room, leave_race
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
@@ -32,6 +33,7 @@ def vote_shown(chat):
     return text
 
 
+@pytest.mark.thorough
 async def test_a_deletion_in_a_group_ends_the_game_if_the_other_votes_are_a_majority(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new", NEAR)
@@ -94,6 +96,7 @@ async def test_the_last_of_two_counts_is_shown_although_the_first_was_still_pend
     assert vote_shown(ada.chat) == "0 of 2 votes to give up."
 
 
+@pytest.mark.thorough
 async def test_the_vote_of_a_player_who_rejoins_counts_again(game):
     code, ada, bo, _ = await start_race(game, "Bo", "Cy")
     await bo.says("/giveup")
@@ -107,6 +110,7 @@ async def test_the_vote_of_a_player_who_rejoins_counts_again(game):
     assert not game.games[0].open
 
 
+@pytest.mark.thorough
 async def test_a_race_whose_time_is_up_is_not_given_up_by_a_departure(game):
     _, ada, bo = await start_race(game, "Bo")
     await ada.says("/giveup")
