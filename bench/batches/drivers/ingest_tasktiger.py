@@ -9,13 +9,12 @@ from collections.abc import Iterable
 from typing import Any
 
 import redis
-import structlog
 import tasktiger
 from events import BATCH_SIZE, store
 
-structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.WARNING))
 connection = redis.Redis.from_url(os.environ["REDIS_URL"], decode_responses=True)
-tiger = tasktiger.TaskTiger(connection, {"BATCH_QUEUES": {"events": BATCH_SIZE}})
+tiger = tasktiger.TaskTiger(connection, {"BATCH_QUEUES": {"events": BATCH_SIZE}}, setup_structlog=True)
+tiger.log.setLevel(logging.WARNING)
 
 
 @tiger.task(queue="events", batch=True, retry=True)
