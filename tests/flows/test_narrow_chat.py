@@ -65,7 +65,7 @@ async def play_alone(ada):
         await ada.says(ada.chat.secret if level.places < 6 else "/giveup yes")
     await ada.says("/stats", "/stats games", f"/stats game {ada.chat.played.id}", "/top")
     await ada.says("/privacy", "/privacy forget", "/daily remind", "/daily remind usual")
-    await ada.says("/daily remind 20:00", "/daily zone Madrid", "/daily remind")
+    await ada.says("/daily remind 20:00", "/daily zone Madrid", "/daily remind", "13:45", "Buenos Aires")
     await open_each_setting(ada)
 
 
@@ -82,7 +82,7 @@ async def play_with_a_friend(game, ada, bo):
     await ada.says("/friends edit", "/invite")
     await bo.starts(ada.chat.shared_link)
     await ada.says("/invite", "/new first", WRONG)
-    await bo.says("/invite", WRONG, "/giveup", SECRET)
+    await bo.says("/invite", WRONG, "/leave", "/giveup", SECRET)
     await game.pass_time(days=2)
     await ada.says("/daily", "/leave", "/daily")
     await ada.says(ada.chat.secret, "/friends")

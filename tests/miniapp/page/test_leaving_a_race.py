@@ -30,7 +30,7 @@ async def test_a_link_asks_before_it_leaves_a_race(game, api, visitor, way_out, 
         return current_game and current_game["id"]
 
     app = await visitor.opens(payload=payload)
-    await app.reads(message_text("refused-leaves-race"))
+    await expect(app.frame.get_by_role("dialog")).to_contain_text(message_text("refused-leaves-race"))
     await app.check("room-7-leave-race")
     await app.taps(message_text("app-keep-playing"))
     await expect(app.frame.get_by_role("dialog")).to_be_hidden()
