@@ -14,6 +14,7 @@ from codemojex.local.telegram import LocalTelegram, Message, Person
 from emq.testing import queue_server
 
 BOT = Path(__file__).with_name("bot.py")
+WORKER = ("-m", "emq", "work", "bot:app", "--log-level=warning")
 VOTERS = 200
 
 
@@ -26,16 +27,17 @@ async def main(folder: str, queue_url: str) -> None:
             "DATABASE_URL": f"sqlite+aiosqlite:///{folder}/poll.db",
             "no_proxy": "127.0.0.1",
         }
-        async with running(settings), running(settings, "worker"), asyncio.timeout(120):
-            await vote(telegram)
+        voters = [telegram.person(f"Voter {number}") for number in range(VOTERS)]
+        group = telegram.group("Fruit", voters, known=True)
+        async with running(settings, BOT.name), asyncio.timeout(120):
+            await voters[0].say(group, "/start")
+            poll = await group.wait_for(lambda message: bool(message.keyboard), timeout_s=120)
+            async with running(settings, *WORKER):  # The bot has created the tables by now.
+                await vote(voters, poll)
 
 
-async def vote(telegram: LocalTelegram) -> None:
+async def vote(voters: list[Person], poll: Message) -> None:
     """Let everyone tap twice, and show the poll until it has counted them all."""
-    voters = [telegram.person(f"Voter {number}") for number in range(VOTERS)]
-    group = telegram.group("Fruit", voters, known=True)
-    await voters[0].say(group, "/start")
-    poll = await group.wait_for(lambda message: bool(message.keyboard))
     choices = Counter(dict.fromkeys(totals(poll), 0))
     for voter in voters:
         choices[choice := random.choice(list(choices))] += 1
@@ -60,11 +62,13 @@ def totals(poll: Message) -> dict[str, int]:
 
 @contextlib.asynccontextmanager
 async def running(settings: dict[str, str], *arguments: str) -> AsyncIterator[None]:
-    """Run `bot.py` during the block, and then kill it, which is always safe."""
-    process = await asyncio.create_subprocess_exec(sys.executable, BOT, *arguments, env=os.environ | settings)
+    """Run Python in the bot's folder during the block, and then kill it, which is always safe."""
+    process = await asyncio.create_subprocess_exec(
+        sys.executable, *arguments, cwd=BOT.parent, env=os.environ | settings
+    )
 
     async def fail_on_exit() -> None:
-        raise RuntimeError(f"{BOT.name} exited early, with status {await process.wait()}")
+        raise RuntimeError(f"python {' '.join(arguments)} exited early, with status {await process.wait()}")
 
     try:
         async with asyncio.TaskGroup() as tasks:
