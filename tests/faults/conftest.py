@@ -15,6 +15,7 @@ from tests.faults.stage import Stage
 from tests.store.conftest import pooled  # a fixture
 from tests.support.databases import (  # fixtures by import
     database_url,
+    empty_database_url,
     empty_postgres_url,
     postgres_url,
     sqlite_url,
