@@ -60,7 +60,8 @@ def give_up(
     game = ctx.running(room)
     if game is None or game_id not in (None, game.id):
         raise NothingToGiveUp
-    player = None if is_anonymous_admin else ctx.resume(game)
+    # A deletion ends a solo game, so such a game never has moves to restore.
+    player = None if is_anonymous_admin else ctx.player_in(game) if room.alone else ctx.resume(game)
     if not game.takes_guesses(ctx.moved_at):
         if ctx.may_overtake_guesses(room, game):
             raise NothingToGiveUp
