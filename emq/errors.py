@@ -123,9 +123,10 @@ class Uncertain(EmqError):
 class NotLanded(EmqError):
     """A buffer has stopped, and some of its calls are not known to be on the server; see `emq.App.buffer`.
 
-    Once the cause is corrected, ``app.enqueue_many(error.calls)`` finishes the work. The calls keep their ids, so one
-    that has landed creates no second job while its id is remembered: until five minutes after it completes, by
-    default. If a task must never run twice, leave out its calls that are ``uncertain``.
+    Once the cause is corrected, ``app.enqueue_many(error.calls)`` sends every call that was passed to ``add`` and
+    may be missing. If the error has ended a loop, the rest of that loop's input must still be added. The calls keep
+    their ids, so one that has landed creates no second job while its id is remembered: until five minutes after it
+    completes, by default. If a task must never run twice, leave out its calls that are ``uncertain``.
 
     Attributes:
         calls: those calls, in the order in which they were added. A pickled copy of the error has none.
@@ -145,7 +146,7 @@ class NotLanded(EmqError):
         uncertain: frozenset[str],
     ) -> None:
         super().__init__(f"{len(calls):,} of the buffer's calls are not known to have landed: {reason}")
-        self.add_note("Once the cause is corrected, app.enqueue_many(error.calls) sends them.")
+        self.add_note("Later, app.enqueue_many(error.calls) can send them, but not the rest of your input.")
         self.calls = calls
         self.refused = refused
         self.uncertain = uncertain

@@ -357,9 +357,9 @@ class App:
             record.enqueue(click)
 
         The function may take the list of its jobs first, as in ``(jobs: list[emq.SyncJob], clicks: list[Click])``. It
-        returns ``None``, or a list with a value for each item, in the same order. A value is the item's result, an
-        outcome such as `emq.Dead`, or an exception that fails only that item. A single outcome applies to every item,
-        and any other return value dead-letters them all.
+        returns ``None``, or a list with a value for each item, in the order in which it received them. A value is
+        the item's result, an outcome such as `emq.Dead`, or an exception that fails only that item. A single outcome
+        applies to every item, and any other return value dead-letters them all.
 
         If the function raises an exception, the worker calls it again with parts of the batch, to find the items that
         cause it. So an item can run several times in one attempt. A batch is not split after a timeout, or if its
@@ -374,7 +374,8 @@ class App:
             concurrency: the most calls at once in each worker. The worker's own concurrency can only lower it.
             middleware: replaces the app's middleware, apart from `emq.opentelemetry.trace_jobs`. It has the same two
                 forms, but receives the list of jobs. ``call_next`` takes any of them, and returns a dict of their
-                outcomes by job id. If the app has middleware, a worker requires this option.
+                outcomes by job id, which stand unless the middleware returns others. If the app has middleware, a
+                worker requires this option.
             queue: the name of a queue that no other task has; by default, the task's name. A job that waits in any
                 other queue runs as a batch of one.
             on_dead: a task whose only parameter is ``item``, or another batch task with the same type of item.

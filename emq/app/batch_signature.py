@@ -81,8 +81,8 @@ class BatchSignature:
             hint = (get_args(hint) or [Any])[-1]
         results = [
             result
-            for element in map(_element_of, _members_of(hint))
-            for result in _members_of(element)
+            for answers in _members_of(hint)
+            for result in _members_of(_element_of(answers, (*_LISTS, tuple)))
             if result is not _NO_LIST and not (isinstance(result, type) and issubclass(result, BaseException))
         ]
         return Any if Any in results else typing.Union[(*results, None)]
@@ -95,11 +95,11 @@ def _unaliased(hint: Any) -> Any:
     return _unaliased(hint.__value__) if type(hint).__name__ == "TypeAliasType" else hint
 
 
-def _element_of(hint: Any) -> Any:
+def _element_of(hint: Any, kinds: tuple[type, ...] = _LISTS) -> Any:
     """Return ``Item`` for ``list[Item]``, or `_NO_LIST` if a list does not have this type."""
     if (hint := _unaliased(hint)) is UNRESOLVED or hint is Any:
         return hint
-    return (get_args(hint) or [Any])[0] if (get_origin(hint) or hint) in _LISTS else _NO_LIST
+    return (get_args(hint) or [Any])[0] if (get_origin(hint) or hint) in kinds else _NO_LIST
 
 
 def _members_of(hint: Any) -> tuple[Any, ...]:

@@ -53,7 +53,7 @@ class TaskDefinition(Generic[CallParams, EnqueueParams, R]):
         ):
             raise MalformedArgument(
                 f"a task must be a regular or async function, not {function!r:.80}; pass options by keyword, as in "
-                "@app.task(name='send')"
+                "@app.task(name='send') or @app.batch(size=500)"
             )
         # Copy the function's attributes, except those that would hide the task's methods.
         attributes = getattr(function, "__dict__", {})

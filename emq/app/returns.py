@@ -64,6 +64,9 @@ class Returns:
             return DONE
         if isinstance(value, _OUTCOME_TYPES):
             return value
+        if isinstance(value, types.CoroutineType):
+            value.close()  # a retry would return another, and repeat the task's other work
+            return Dead(f"{self._subject} is a coroutine, so its work has not run; add the missing await")
         if isinstance(self._codec, str):
             return RefusedResult(self._codec)
         details: dict[str, Any] = {}

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
+from typing import Any
 
 from ..app.annotations import resolve_parameters
 from ..app.job import HeldJob
@@ -42,5 +43,28 @@ class Batching:
                     f"a worker's middleware receives a list of jobs in the queue of a batch task, but {layer!r:.80} "
                     "takes one job; let it take either, or move it to emq.App(middleware=[...])"
                 )
-        run_batch = handlers.batch(self.run, middleware, delay_of)
+        run_batch = handlers.batch(self.run, [*map(keeping_outcomes, middleware)], delay_of)
         return lambda jobs: run_batch(jobs) if self.fits(jobs[0].payload) else run_other(jobs)
+
+
+def keeping_outcomes(layer: Middleware) -> Middleware:
+    """Wrap a batch task's middleware, so that a job for which it returns no outcome keeps the one from ``call_next``.
+
+    Otherwise a forgotten ``return`` would complete the items that the task has rejected.
+    """
+
+    async def run(jobs: Sequence[HeldJob], call_next: Callable[..., Awaitable[object]]) -> object:
+        outcomes: dict[str, object] = {}
+
+        async def call_and_note(part: Sequence[HeldJob], *args: Any, **kwargs: Any) -> object:
+            answer = await call_next(part, *args, **kwargs)
+            outcomes.update(answer if isinstance(answer, Mapping) else {job.id: answer for job in part})
+            return answer
+
+        answer = await layer(jobs, call_and_note)
+        return {**outcomes, **(answer or {})} if isinstance(answer, Mapping | None) else answer
+
+    if handlers.is_builtin(layer):
+        return layer
+    run.__module__ = getattr(layer, "__module__", "")  # it remains the application's, for the integrations
+    return run

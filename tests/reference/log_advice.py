@@ -210,6 +210,7 @@ ADVICE = {
     "emq.work.url_differs": "Unless both names reach one server, this worker misses the app's jobs.",
     "emq.worker.backoff_failed": "Make the backoff function return a duration for every attempt.",
     "emq.worker.base_exception": "Raise an ordinary exception instead, and do not call `sys.exit` in a task.",
+    "emq.worker.batch_outage": "Fix the error. If many items are bad, return `emq.Dead` for each instead.",
     "emq.worker.batch_split": "If it repeats, fix the error in the traceback, or lower the size of the batches.",
     "emq.worker.claim_unanswered": _SLOW_STOP,
     "emq.worker.dead_lettered": "Read the traceback with `emq job QUEUE ID`, fix it, and run `emq requeue QUEUE ID`.",

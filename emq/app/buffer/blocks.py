@@ -12,6 +12,7 @@ from ...errors import Closed, EmqError
 from ...integration import check_send
 from ...support.background import call_on
 from ...sync.loop_thread import OWN_THREAD_MESSAGE
+from ..celery_hints import getattr_with
 from ..prepared import PreparedCall, require_direct_call, task_name
 from .pending import Goal, PendingCalls
 
@@ -85,6 +86,14 @@ class BufferBlock:
         self._app = app
         self._pending = pending
         self._was_entered = False
+
+    if not TYPE_CHECKING:
+        __getattr__ = getattr_with(
+            {
+                name: f"write `with app.buffer() as buffer:`, and call buffer.{name}"
+                for name in ("add", "flush")
+            }
+        )
 
     def __enter__(self) -> SyncBuffer:
         self._enter_once()

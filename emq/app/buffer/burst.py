@@ -89,7 +89,7 @@ class Burst:
                     raise
                 else:
                     unknown = [None] * (len(calls) - len(verdicts))
-                    raise Uncertain(reason_of(error), verdicts=[*verdicts, *unknown]) from error
+                    raise Uncertain(cause_text(error), verdicts=[*verdicts, *unknown]) from error
             verdicts += answers
             if Refused in map(type, answers):
                 refusals = [answer for answer in answers if isinstance(answer, Refused)]
@@ -141,3 +141,8 @@ class Burst:
             else:
                 self.refusals.pop(id, None)
                 self._landed_ids.add(id)
+
+
+def cause_text(error: BaseException) -> str:
+    """Return an error's message, without the count of known outcomes and the advice that `Uncertain` adds."""
+    return error.cause if isinstance(error, Uncertain) else reason_of(error)

@@ -12,12 +12,12 @@ from contextvars import Context
 from functools import partial
 from typing import Any, TypeAlias
 
-from ...errors import Closed, EmqError, NotLanded, reason_of
+from ...errors import Closed, EmqError, NotLanded, NotSent, Uncertain, reason_of
 from ...support.interrupts import reraise_if_interrupt
 from ...sync import Producer
 from ...sync.loop_thread import CLOSED_MESSAGE, LoopThread
 from ..prepared import PreparedCall, payload_bytes
-from .burst import Burst
+from .burst import Burst, cause_text
 
 MAX_CALLS, MAX_BYTES = 2_000, 16 << 20
 """A buffer is full once it holds this much. That is two bursts, so one can fill while the other is being sent."""
@@ -212,7 +212,7 @@ class PendingCalls:
         log.error(
             "a buffer has stopped, and %d of its calls are not known to have landed: %s",
             len(error.calls),
-            reason_of(failure),
+            self._reason(failure),
             extra={"event_key": "emq.buffer.not_landed"},
         )
         self._wake_waiters()
@@ -224,13 +224,21 @@ class PendingCalls:
         for _, wake in ready:
             wake()
 
+    def _reason(self, failure: BaseException) -> str:
+        if isinstance(failure, NotSent | Uncertain) and failure.__cause__ and self._burst and self._within_s:
+            last_error = cause_text(failure.__cause__)
+            return (
+                f"a burst timed out after {self._within_s:g} s, and its last attempt reported: {last_error}"
+            )
+        return reason_of(failure)
+
     def _error(self, failure: BaseException, *later_calls: PreparedCall[Any]) -> NotLanded:
         """Return the error of a stopped buffer, whose calls no longer change."""
         burst, unsent_calls = self._burst, [call for call, _ in self._calls_and_sizes][self._burst_count :]
         calls = [*(burst.remaining_calls if burst else ()), *unsent_calls, *later_calls]
         refusals = burst.refusals if burst else {}
         error = NotLanded(
-            reason_of(failure),
+            self._reason(failure),
             calls,
             refused={call.id: refusals[call.id] for call in calls if call.id in refusals},
             uncertain=burst.uncertain_ids if burst else frozenset(),

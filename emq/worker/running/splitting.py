@@ -12,7 +12,7 @@ from collections.abc import Callable, Sequence
 
 from ...app.job import HeldJob
 from ...errors import LeaseLost
-from ...results import Again, Dead, error_text
+from ...results import Again, Dead, error_text, shortened
 from ..claiming.call import Call
 from ..handlers import BatchFailed, Outcomes, Work, describe_jobs
 
@@ -111,6 +111,13 @@ class Split:
             return {}
         outcome = failure.outcomes(jobs)[jobs[0].id]
         if isinstance(outcome, Dead):  # it may have been meant for a single job
+            log.warning(
+                "retrying %s, because all %d jobs that ran alone failed too, as they would in an outage: %s",
+                describe_jobs(jobs),
+                len(PROBE_POSITIONS),
+                shortened(error_text(outcome)),
+                extra={"event_key": "emq.worker.batch_outage"},
+            )
             outcome = Again(error=error_text(outcome), traceback=outcome.traceback)
         return dict.fromkeys([job.id for job in jobs], outcome)
 

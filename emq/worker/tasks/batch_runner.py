@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Awaitable, Mapping, Sequence
 from typing import Any, NamedTuple
 
@@ -13,6 +14,7 @@ from ...app.sync_job import SyncJob
 from ...errors import MalformedArgument
 from ...queue.dropped_calls import call_checked
 from ...results import DONE, Again, Dead, Later, ungrouped
+from ..batching import keeping_outcomes
 from ..fates import ItemFailed
 from ..handlers import is_builtin, outcome_for_error, with_middleware
 from ..workload import Workload
@@ -38,6 +40,7 @@ class BatchRunner(Runner):
 
     def __init__(self, task: BatchTask[Any, Any, Any], workload: Workload) -> None:
         super().__init__(task, _middleware_of(task), workload)
+        self._layers = [*map(keeping_outcomes, self._layers)]
         self._read_arguments, self.read = self.read, self._read_item
 
     async def run(self, job: HeldJob, values: Any) -> object:
@@ -65,7 +68,12 @@ class BatchRunner(Runner):
                 refusals[job.id] = refusal
         if not batch.jobs:
             return refusals
-        answers = await self.call(batch.jobs[0], batch)
+        answers = await self.call(batch.jobs[0], Batch(batch.jobs, given_items := [*batch.items]))
+        if _depends_on_order(answers) and _is_reordered(given_items, batch.items):
+            answers = Dead(
+                f"batch task {self.task.name} changed the order of its list, so its values cannot be matched to its "
+                "items; work on a copy, such as sorted(items), and return the values in the original order"
+            )
         if answers is None and not (refusals or self._layers):
             return DONE  # the worker reads this faster than a mapping, which only a middleware relies on
         return self._outcomes_of(batch.jobs, answers) | refusals
@@ -88,8 +96,12 @@ class BatchRunner(Runner):
     def _outcomes_of(self, jobs: Sequence[HeldJob], answers: object) -> dict[str, object]:
         if isinstance(answers, list | tuple) and len(answers) == len(jobs):
             return {job.id: self._outcome_of(job, answer) for job, answer in zip(jobs, answers, strict=True)}
-        if not (answers is None or answers is DONE or isinstance(answers, Again | Later | Dead)):
-            given = f"{len(answers):,}" if isinstance(answers, list | tuple) else type(answers).__name__
+        if inspect.iscoroutine(answers):
+            answers = self.task.returns.outcome(answers)
+        elif not (answers is None or answers is DONE or isinstance(answers, Again | Later | Dead)):
+            given = (
+                f"a list of {len(answers):,}" if isinstance(answers, list | tuple) else type(answers).__name__
+            )
             answers = Dead(
                 f"batch task {self.task.name} must return None, or a list with a value for each of its {len(jobs):,} "
                 f"items, not {given}"
@@ -105,6 +117,16 @@ class BatchRunner(Runner):
                 f"batch task {self.task.name} returned the class {answer.__name__}, not an instance of it"
             )
         return self.task.returns.outcome(answer)
+
+
+def _depends_on_order(answers: object) -> bool:
+    return isinstance(answers, list | tuple) and len({*map(id, answers)}) > 1
+
+
+def _is_reordered(items: list[object], original: list[object]) -> bool:
+    """Return whether a list has the same objects as ``original`` in another order, as after ``items.sort()``."""
+    ids, original_ids = [*map(id, items)], [*map(id, original)]
+    return ids != original_ids and sorted(ids) == sorted(original_ids)
 
 
 def _middleware_of(task: BatchTask[Any, Any, Any]) -> list[Any]:

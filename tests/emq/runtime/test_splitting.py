@@ -92,12 +92,15 @@ async def test_one_probe_that_succeeds_rules_out_an_outage(jobs, bad):
     [(OSError(), 0, 100, 0), (emq.Dead("no table"), 3, 97, 0), (emq.Later(HOUR), 0, 0, 100)],
     ids=["exception", "Dead", "Later"],
 )
-async def test_an_outage_costs_three_calls_and_kills_no_untried_job(jobs, error, dead, retried, delayed):
+async def test_an_outage_costs_three_calls_and_kills_no_untried_job(
+    jobs, caplog, error, dead, retried, delayed
+):
     run = await Run(jobs, await enqueued(jobs, 100), failing_on(range(100), lambda _: error)).to_end()
 
     stats = run.worker.stats
     assert run.calls[1:] == [[99], [49], [0]]
     assert (stats.dead, stats.retried, stats.delayed) == (dead, retried, delayed)
+    assert len(records(caplog, "emq.worker.batch_outage")) == bool(dead)
 
 
 async def test_an_outage_that_begins_during_a_split_ends_it(jobs):

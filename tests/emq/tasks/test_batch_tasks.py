@@ -116,6 +116,50 @@ def test_any_other_return_value_dead_letters_the_batch_after_one_call(emq_worker
         handles[0].result()
 
 
+@pytest.mark.parametrize(
+    ("answers", "dead"), [(None, 0), ([None] * 3, 0), ([emq.Dead("negative"), None, None], 3)]
+)
+def test_values_are_not_matched_to_a_list_that_the_function_has_sorted(emq_worker, answers, dead):
+    app = emq.App()
+    record = app.batch(name="record")(lambda numbers: numbers.sort() or answers)
+    app.enqueue_many(map(record.prepare, (5, -1, 7)))
+
+    assert emq_worker(app).dead == dead
+    assert all("sorted(" in letter.reason for letter in record.queue.dead_letters.browse())
+
+
+def test_a_function_may_use_up_its_list_or_replace_the_items_in_it(emq_worker):
+    app = emq.App()
+
+    @app.batch
+    def consume(numbers: list[int]) -> tuple[int, ...]:
+        return tuple(-numbers.pop(0) for _ in range(len(numbers)))
+
+    @app.batch
+    def replace(numbers: list[int]) -> list[int]:
+        numbers[:] = [-number for number in numbers]
+        return numbers
+
+    handles = app.enqueue_many(task.prepare(number) for task in (consume, replace) for number in (2, 1))
+    emq_worker(app)
+
+    assert [handle.result() for handle in handles] == [-2, -1] * 2
+
+
+@pytest.mark.parametrize("mistake", ["for each item", "for the batch", "in an ordinary task"])
+def test_a_returned_coroutine_does_not_pass_for_finished_work(emq_worker, mistake):
+    app = emq.App()
+
+    async def record(numbers):
+        return [asyncio.sleep(0) for _ in numbers] if mistake == "for each item" else asyncio.sleep(0)
+
+    handle = (app.task if mistake == "in an ordinary task" else app.batch)(record).enqueue(1)
+    emq_worker(app)
+
+    with pytest.raises(emq.Died, match="await"):
+        handle.result()
+
+
 def test_a_single_outcome_applies_to_every_item(emq_worker):
     app = emq.App()
     record = app.batch(name="record")(lambda numbers: emq.Later(timedelta(hours=1)))
@@ -284,6 +328,24 @@ def test_the_tasks_middleware_replaces_the_apps_and_may_leave_jobs_out(emq_worke
 
     ((numbers, thread),) = calls
     assert (numbers, entered, stats.dead) == ([0, 2], [([emq.SyncJob] * 2, thread)], 1)
+
+
+@pytest.mark.parametrize("owner", ["task", "worker"])
+@pytest.mark.parametrize("returns", ["nothing", "some outcomes"])
+def test_a_middleware_does_not_lose_the_outcomes_that_it_does_not_return(emq_worker, owner, returns):
+    async def forgetful(jobs, call_next):
+        await call_next(jobs)
+        return None if returns == "nothing" else {jobs[2].id: emq.DONE}
+
+    app, layers = emq.App(), {owner: [forgetful]}
+    record = app.batch(name="record", middleware=layers.get("task"))(
+        lambda _: [7, emq.Dead("bad"), emq.Dead("bad")]
+    )
+    handles = app.enqueue_many(map(record.prepare, range(3)))
+
+    stats = emq_worker(app, options=emq.WorkerOptions(middleware=layers.get("worker", ())))
+
+    assert (handles[0].result(), stats.dead) == (7, 2 if returns == "nothing" else 1)
 
 
 def test_each_call_has_its_own_flask_context(emq_worker):
