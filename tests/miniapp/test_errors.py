@@ -20,6 +20,7 @@ CHAT_ONLY = {
     "not_filling",
     "not_one_symbol",
     "one_of_a_kind",
+    "topic_unknown",
 }
 
 
