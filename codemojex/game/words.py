@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from typing import Final
 
@@ -25,6 +25,8 @@ _MIN_PREFIX_LENGTH: Final = 3
 # A time of day is one token, which names no symbol. Otherwise "13:45" would be the keys 1, 3, 4 and 5.
 _TIME_OF_DAY = r"(?<![0-9]:)[0-9]{1,2}(?::[0-9]{2}){1,2}(?!:?[0-9])"
 _TOKEN_PATTERN = regex.compile(rf"[\p{{L}}\p{{M}}]+(?:['’]\p{{L}}+)*|{_TIME_OF_DAY}|[0-9]+|\X")
+# With another separator, as in "13.45" or "13h45", a time of day may also be a run of keys.
+_AMBIGUOUS_TIME_PATTERN = regex.compile(r"(?<![0-9])(?:[01]?[0-9]|2[0-3])[-.hH][0-5][0-9](?![0-9])")
 _PHRASE_SIMILARITY: Final = 0.8
 """How much two words must resemble a two-word name to be read as a typo of it."""
 # Matches list numbering such as "2.", either before a word or an emoji, or at the start of a guess typed as digits.
@@ -99,6 +101,9 @@ def read(text: str, keyboard: Sequence[str], lengths: Collection[int], vocabular
     )
     reader.read(tokens)
     reading = reader.classify(tokens)
+    if (time := _AMBIGUOUS_TIME_PATTERN.search(text[:MAX_CODE_POINTS])) and tokens == _tokenize(time[0]):
+        is_valid = not reading.unknown_words and reader.valid_guess(reading.symbols)
+        return replace(reading, kind=TextKind.POSSIBLE_GUESS if is_valid else TextKind.CONVERSATION)
     if (
         reading.unknown_words
         and not (reading.kind is TextKind.POSSIBLE_GUESS and any(map(is_emoji, tokens)))

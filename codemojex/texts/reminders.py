@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import datetime
 from typing import Any
 
@@ -93,12 +94,23 @@ class ReminderTexts(TextsMixin):
         )
         return text, menu(*arrange_in_rows(other_zone_buttons), [self.reminder_button()])
 
-    def time_meanings(self, minute: int, zone: str) -> Menu:
-        """Ask whether a typed time is the reader's current time, which puts them in ``zone``, or is for a reminder."""
-        time = format_clock(minute)
-        return self._say("time-meaning", time=time), menu(
+    def time_meanings(
+        self, minute: int, zone: str, *, is_zone_typed: bool = False, guess: Sequence[str] = ()
+    ) -> Menu:
+        """Ask whether a typed time is the reader's current time, which puts them in ``zone``, or is for a reminder.
+
+        Args:
+            is_zone_typed: the reader named ``zone`` beside the time, so the reminder is in that zone too.
+            guess: the valid guess that the text also spells, which gets a button of its own.
+        """
+        time, symbols = format_clock(minute), "".join(guess)
+        remind_command = f"/daily remind {time} {zone}" if is_zone_typed else f"/daily remind {time}"
+        return join_paragraphs(
+            self._say("time-meaning", time=time), self._say("perhaps") if guess else ""
+        ), menu(
             [(self._say("button-time-now", time=time), f"/daily zone {zone}")],
-            [(self._say("button-remind-at", time=time), f"/daily remind {time}")],
+            [(self._say("button-remind-at", time=time), remind_command)],
+            [(symbols, f"/guess {symbols}")] if guess else [],
         )
 
     def zone_offer(self, zone: str) -> Menu:

@@ -82,15 +82,28 @@ def read_time(words: Sequence[str]) -> tuple[int, Sequence[str]] | None:
     return None
 
 
-def find_time(text: str) -> int | None:
-    """Return the minute of the day if a short message is a time, or has one with a colon among other words."""
+class TypedTime(NamedTuple):
+    """A minute of the day, and the time zone of the place that was typed beside it, if any."""
+
+    minute: int
+    zone: str | None
+
+
+def find_time(text: str) -> TypedTime | None:
+    """Return the time in a short message. Among other words than a place, only a time with a colon counts."""
     if len(text) > _MAX_ANSWER_LENGTH or not _MARKED_NUMBER.search(text):
         return None
     words = translate_keywords([word.rstrip("?") for word in text.split()])
-    if (time := read_time(words)) is not None and not time[1]:
-        return time[0]
-    with_colon = (read_time(words[start:]) for start, word in enumerate(words) if ":" in word)
-    return next((time[0] for time in with_colon if time is not None), None)
+    for start, word in enumerate(words):
+        if (time := read_time(words[start:])) is None:
+            continue
+        minute, before, after = time[0], " ".join(words[:start]), " ".join(time[1])
+        if ":" in word:
+            return TypedTime(minute, zones.find(after) or zones.find(before))
+        other_words = f"{before} {after}".strip()
+        if (zone := zones.find(other_words)) is not None or not other_words:
+            return TypedTime(minute, zone)
+    return None
 
 
 def _parse_minute_of_day(words: Sequence[str]) -> int | None:
