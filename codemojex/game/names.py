@@ -32,14 +32,24 @@ def number_namesakes(names: Mapping[int, str]) -> dict[int, str]:
 
     Pass the names as they are shown, because shortening can make two names equal, and would cut off the number.
     """
-    given, counts, numbered = {name.casefold() for name in names.values()}, Counter[str](), {}
+    return {id: with_number(names[id], number) for id, number in namesake_numbers(names).items()}
+
+
+def namesake_numbers(names: Mapping[int, str]) -> dict[int, int]:
+    """Return the number that `number_namesakes` gives each id. It is 1 for a name that is left as it is."""
+    given, counts, numbers = {name.casefold() for name in names.values()}, Counter[str](), {}
     for id, name in sorted(names.items()):
         key = name.casefold()
         counts[key] += 1
-        while counts[key] > 1 and f"{key} ({counts[key]})" in given:  # someone is called "Bo (2)"
+        while counts[key] > 1 and with_number(key, counts[key]) in given:  # someone is called "Bo (2)"
             counts[key] += 1
-        numbered[id] = name if counts[key] == 1 else f"{name} ({counts[key]})"
-    return numbered
+        numbers[id] = counts[key]
+    return numbers
+
+
+def with_number(name: str, number: int) -> str:
+    """Return a name with its number from `namesake_numbers`."""
+    return name if number == 1 else f"{name} ({number})"
 
 
 def _forms(first_name: str, last_name: str | None) -> tuple[str, str, str]:

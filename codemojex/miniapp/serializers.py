@@ -83,7 +83,7 @@ def game(snapshot: GameSnapshot, language: Language) -> Json:
         "notes": {"crossed_out": notes.crossed_out, "locked": notes.locked},
         "vote": vote and {"votes": vote.votes, "needed": vote.needed, "voted": vote.voted},
         "rival": snapshot.rival and _rival(snapshot.rival, language),
-        "ending": snapshot.ending and _ending(snapshot.ending, language),
+        "ending": snapshot.ending and _ending(snapshot.ending, view.winner_id, listed, language),
     }
 
 
@@ -96,7 +96,7 @@ def room(snapshot: RoomSnapshot, language: Language, bot: Bot) -> Json:
         "owner": snapshot.owner,
         "members": [{"name": listed[member.player_id], "you": member.you} for member in snapshot.members],
         "game_id": snapshot.game_id,
-        "last_race": snapshot.last_race and _race_result(snapshot.last_race, language),
+        "last_race": snapshot.last_race and _race_result(snapshot.last_race, listed, language),
     }
 
 
@@ -160,8 +160,13 @@ def _score(score: Feedback) -> Json:
     return {"exact": score.exact, "misplaced": score.misplaced, "points": score.points}
 
 
-def _race_result(race: RaceResult, language: Language) -> Json:
-    winner = None if race.winner is None else name(race.winner, language)
+def _winner(text: str | None, id: int | None, listed: Mapping[int, str], language: Language) -> str | None:
+    """Name a winner as the list of players does, if they are in it."""
+    return None if text is None or id is None else listed.get(id) or name(text, language)
+
+
+def _race_result(race: RaceResult, listed: Mapping[int, str], language: Language) -> Json:
+    winner = _winner(race.winner, race.winner_id, listed, language)
     return {"game_id": race.game_id, "winner": winner, "won": race.won}
 
 
@@ -175,11 +180,11 @@ def _rival(rival: Rival, language: Language) -> Json:
     }
 
 
-def _ending(ending: Ending, language: Language) -> Json:
+def _ending(ending: Ending, winner_id: int | None, listed: Mapping[int, str], language: Language) -> Json:
     return {
         "reason": ending.reason,
         "won": ending.won,
-        "winner": None if ending.winner is None else name(ending.winner, language),
+        "winner": _winner(ending.winner, winner_id, listed, language),
         "secret": ending.secret,
         "rating": ending.rating and {"value": ending.rating.value, "change": ending.rating.change},
         "par": ending.par,

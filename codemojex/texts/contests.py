@@ -15,6 +15,7 @@ from codemojex.texts import scores
 from codemojex.texts.buttons import Menu, menu
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html, looks_blank, short_name
+from codemojex.texts.names import Names
 from codemojex.texts.steps import PLAY_AND_JOIN_COMMAND
 
 T = TypeVar("T")
@@ -118,7 +119,7 @@ def crown_lines(language: Language, winners: Sequence[Entrant], day: date | None
 
 def week_lines(language: Language, week: Week) -> list[Html]:
     """Summarize the week for a post: any champions, the days won so far and the streak."""
-    lines = _champion_lines(language, week)
+    lines = _champion_lines(language, week, partial(name, language))
     if week.rows:
         parts = [f"{name(language, row)} {row.days_won}" for row in week.rows[:_MAX_PER_LINE]]
         results = Html(" · ".join(parts if len(parts) == len(week.rows) else [*parts, "…"]))
@@ -126,11 +127,19 @@ def week_lines(language: Language, week: Week) -> list[Html]:
     return lines + _streak_lines(language, week)
 
 
-def table(language: Language, week: Week) -> Html:
-    """Render the week for ``/top``. Players with equally many days share a rank."""
+def table(language: Language, week: Week, names: Names | None = None) -> Html:
+    """Render the week for ``/top``. Players with equally many days share a rank.
+
+    Args:
+        names: the names that replace the contest's own, to match the other lists in the message.
+    """
+
+    def name_of(row: WeekRow) -> Html:
+        return (names or {}).get(row.player_id) or name(language, row)
+
     counts = [row.days_won for row in week.rows]
     lines = [
-        f"{counts.index(row.days_won) + 1}. {name(language, row)} · {language.say('top-wins', row.days_won)}"
+        f"{counts.index(row.days_won) + 1}. {name_of(row)} · {language.say('top-wins', row.days_won)}"
         for row in week.rows[:_MAX_ROWS]
     ]
     if len(counts) > _MAX_ROWS:
@@ -138,7 +147,7 @@ def table(language: Language, week: Week) -> Html:
     return rows(
         language.say("contest-title"),
         *lines or [language.say("contest-no-wins")],
-        *_champion_lines(language, week),
+        *_champion_lines(language, week, name_of),
         *_streak_lines(language, week),
     )
 
@@ -150,10 +159,10 @@ def name(language: Language, player: Entrant | WeekRow) -> Html:
     return short_name(player.name, MAX_NAME_LENGTH)
 
 
-def _champion_lines(language: Language, week: Week) -> list[Html]:
+def _champion_lines(language: Language, week: Week, name_of: Callable[[WeekRow], Html]) -> list[Html]:
     if not week.champions:
         return []
-    names = _join(language, week.champions, partial(name, language))
+    names = _join(language, week.champions, name_of)
     wins = language.say("top-wins", week.champions[0].days_won)
     return [language.say("contest-week-won", len(week.champions), names=names, wins=wins)]
 

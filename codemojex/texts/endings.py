@@ -8,6 +8,7 @@ from typing import Any, cast
 
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode, feedback
+from codemojex.game.names import with_number
 from codemojex.game.par import par_for
 from codemojex.game.scoring import max_points
 from codemojex.play.outbox import payloads
@@ -17,7 +18,7 @@ from codemojex.play.rooms.rooms import RoomKind
 from codemojex.texts import marks, options, scores
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, rows
-from codemojex.texts.markup import Html
+from codemojex.texts.markup import Html, looks_blank
 from codemojex.texts.steps import step_button
 
 # These end reasons have a different headline when several people played.
@@ -118,7 +119,10 @@ def _daily_headline(language: Language, data: payloads.Ending) -> Html:
 
 
 def _winner_name(language: Language, data: payloads.Ending) -> Html:
-    return language.name(data["winner"], cast(int, data["winner_id"]))
+    name = language.name(data["winner"], cast(int, data["winner_id"]))
+    if looks_blank(data["winner"] or ""):  # nameless players are told apart by their ids
+        return name
+    return Html(with_number(name, data.get("winner_number", 1)))
 
 
 def buttons(language: Language, data: payloads.Ending, share_buttons: Sequence[Button]) -> dict[str, Any]:

@@ -9,6 +9,7 @@ from typing import Any
 
 from codemojex.game.calendar import local_date
 from codemojex.game.keyboards import Level
+from codemojex.game.names import number_namesakes
 from codemojex.game.rating import PROVISIONAL_GAMES
 from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import FeedLine
@@ -21,7 +22,7 @@ from codemojex.texts.buttons import menu
 from codemojex.texts.daily_chart import chart_row
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html, collapsed_quote, fits_in_message
-from codemojex.texts.names import Names, full_names
+from codemojex.texts.names import Names
 
 _SEPARATOR = " · "
 _NO_POINTS = PointsBoard(())
@@ -132,11 +133,12 @@ class PeopleTexts(TextsMixin):
             viewer: the reader's own state, in their private chat.
             week: the table of the group's weekly contest, which comes first.
         """
-        contest = Html("") if week is None else contests.table(self._language, week)
+        names, contest_names = _leaderboard_names(self._language, (ratings, points), week)
+        contest = Html("") if week is None else contests.table(self._language, week, contest_names)
         scope = self._say("top-leaderboard") if group is None else self._language.title(group)
         title = self._say("top-title", scope=scope, period=self._say(f"top-{period}"))
         # On the global leaderboard, a "win" would suggest the fewest guesses, as it does for the daily elsewhere.
-        points_ranking = self._ranking(points, "top-firsts" if group is None else "top-wins")
+        points_ranking = self._ranking(points, names, "top-firsts" if group is None else "top-wins")
         notes = [self._say("top-you-anonymous")] if points_ranking and viewer and viewer.is_anonymous else []
         # A group's lists have different leaders than its contest, so their headings say that they are about races.
         points_heading = self._say("top-by-points" if group is None else "top-races-by-points")
@@ -148,8 +150,8 @@ class PeopleTexts(TextsMixin):
         sections = []
         if any(row.rating is not None for row in ratings.rows):
             heading = self._say("top-by-rating" if group is None else "top-races-by-rating")
-            sections.append(rows(heading, *self._ranking(ratings)))
-        elif winners := self._ranking(_winners(ratings)):
+            sections.append(rows(heading, *self._ranking(ratings, names)))
+        elif winners := self._ranking(_winners(ratings), names):
             sections.append(rows(self._say("top-races-by-wins"), *winners))
         if points_ranking:
             sections.append(rows(points_heading, *points_ranking))
@@ -209,8 +211,9 @@ class PeopleTexts(TextsMixin):
         """Return the yes and no buttons for the question in `ranked`."""
         return menu([(self._say("ranked-yes"), "/top shown")], [(self._say("ranked-no"), "/top hidden")])
 
-    def _ranking(self, board: LeaderBoard | PointsBoard, wins_key: str = "top-wins") -> list[Html]:
-        names = full_names(self._language, filter(None, (*board.rows, board.mine)))
+    def _ranking(
+        self, board: LeaderBoard | PointsBoard, names: Names, wins_key: str = "top-wins"
+    ) -> list[Html]:
         lines = [_row(self._language, row, names, wins_key) for row in board.rows]
         if board.mine is not None:
             lines += [
@@ -238,6 +241,29 @@ class PeopleTexts(TextsMixin):
         if view.trend:
             parts.append(self._say("stats-up" if view.trend > 0 else "stats-down", by=abs(view.trend)))
         return [Html(_SEPARATOR.join(parts))]
+
+
+def _leaderboard_names(
+    language: Language, boards: Sequence[LeaderBoard | PointsBoard], week: Week | None
+) -> tuple[Names, Names]:
+    """Return the names for the leaderboards and for the contest's table, with namesakes numbered across all of them.
+
+    A contest has already numbered its own members, and they keep those numbers. It may also call a player by a shorter
+    name than the leaderboards do. That name stays as it is, and is left out of the result.
+    """
+    names = {
+        row.player_id: language.name(row.name, row.player_id)
+        for board in boards
+        for row in (*board.rows, board.mine)
+        if row is not None and row.name is not None
+    }
+    contest_names: dict[int, Html] = {}
+    for entry in () if week is None else (*week.rows, *week.champions):
+        name, full_name = contests.name(language, entry), names.get(entry.player_id)
+        if full_name in (None, name) or name.startswith(f"{full_name} ("):
+            contest_names[entry.player_id] = name
+    numbered = {id: Html(name) for id, name in number_namesakes(names | contest_names).items()}
+    return numbered, {id: numbered[id] for id in contest_names}
 
 
 def _winners(board: LeaderBoard) -> LeaderBoard:

@@ -103,3 +103,43 @@ async def test_friends_and_rivals(game):
     app = await ada.open_app()
     assert names_both((await app.client.call("GET", "api/session"))["rivals"])
     assert names_both((await app.client.call("GET", "api/friends"))["friends"]["results"])
+
+
+@pytest.mark.game(miniapp=True)
+async def test_the_winner_of_a_race_is_named_as_on_its_board(game):
+    first, second = await two_alexes(game)
+    await create_room(game, "Al", "Ali")
+    await first.says("/new")
+    await first.guesses(wrong(first.chat, 1))
+    app = await first.open_app()
+
+    await crack(second)
+
+    assert first.saw("Alex (2) cracked the code")
+    shown = await app.client.call("GET", f"api/games/{game.games[0].id}")
+    assert shown["game"]["ending"]["winner"] == "Alex (2)"
+    session = await app.client.call("GET", "api/session")
+    assert session["room"]["last_race"]["winner"] == "Alex (2)"
+
+
+@pytest.mark.parametrize("contestants", [(), ("Ali",), ("Al", "Ali")])
+async def test_all_lists_of_a_leaderboard_use_the_same_numbers(game, contestants):
+    await two_alexes(game)
+    group = await game.group("Fruit", "Al", "Ali")
+    for name in contestants:
+        await group[name].says("/daily")
+        await group[name].presses("/daily join")
+    for guesses, name in enumerate(reversed(contestants), 1):
+        await group[name].alone.says("/daily")
+        await crack(group[name].alone, guesses)
+    if contestants:
+        await game.pass_time(days=1)
+    await group.al.says("/new")
+    await group.al.guesses(wrong(group, 1))
+    await crack(group.ali)
+    assert group.al.saw("Alex (2) cracked the code")
+
+    await group.al.says("/top all")
+
+    leaders = [line for line in group.last.splitlines() if line.startswith("1. ")]
+    assert [bool(SECOND.search(line)) for line in leaders] == [True] * (3 if contestants else 2)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from aiohttp import web
 
@@ -63,23 +63,23 @@ async def get_leaderboard(call: Call) -> web.Response:
     check_choice("period", period_name, tuple(Period))
     period = Period(period_name)
     leaders, is_named = await call.run(views.leaderboard, period)
+    rows = [row for board in (leaders.points, leaders.ratings) for row in (*board.rows, board.mine)]
+    names = serializers.names(filter(None, rows), call.language)
     return json_response(
         {
             "period": period,
             "named": is_named,
-            "points": _board(call, leaders.points),
-            "ratings": _board(call, leaders.ratings) if period.has_ratings else None,
+            "points": _board(call, leaders.points, names),
+            "ratings": _board(call, leaders.ratings, names) if period.has_ratings else None,
         }
     )
 
 
-def _board(call: Call, board: PointsBoard | LeaderBoard) -> Json:
-    names = serializers.names(filter(None, (*board.rows, board.mine)), call.language)
-
+def _board(call: Call, board: PointsBoard | LeaderBoard, names: Mapping[int, str]) -> Json:
     def serialize(row: PointsRow | Leader) -> Json:
         return {
             "rank": row.rank,
-            "name": names.get(row.player_id),
+            "name": None if row.name is None else names[row.player_id],
             "you": row.player_id == call.actor.id,
             "value": row.points if isinstance(row, PointsRow) else row.rating,
         }

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 
 from sqlalchemy import Connection, select, union
 
+from codemojex.game.names import namesake_numbers
 from codemojex.play.outbox import kinds, payloads
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.results.standings import PlayerStanding, Standings
@@ -40,6 +41,11 @@ def for_game(
     if reason is EndReason.REPLACED:
         return []
     shared_fields = outcome(game, reason, winner, has_next_round=has_next_round)
+    if winner is not None:
+        # The number is stored apart from the name, because a deletion finds the name by comparing it.
+        names = {each.player_id: " ".join(each.name.split()) for each in final_standings.players}
+        if (number := namesake_numbers(names)[winner.player_id]) > 1:
+            shared_fields["winner_number"] = number
     # Telegram gives a private chat the id of the person in it.
     return [
         kinds.ENDED.to(

@@ -96,6 +96,7 @@ class GameOutcome(TypedDict):
     """The fields of a game-over notice that all recipients share.
 
     Attributes:
+        winner_number: the number that tells the winner from their namesakes in the standings, unless it is 1.
         next: another round follows.
         by_operator: the operator closed the game.
     """
@@ -104,6 +105,7 @@ class GameOutcome(TypedDict):
     reason: str
     winner: str | None
     winner_id: int | None
+    winner_number: NotRequired[int]
     secret: list[str]
     nonce: str
     commitment: str

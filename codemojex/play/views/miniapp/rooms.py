@@ -45,7 +45,7 @@ def _last_race(row: AnyRow) -> RaceResult | None:
     if row.race_id is None:
         return None
     winner = None if row.first_name is None else full_name(row.first_name, row.last_name)
-    return RaceResult(row.race_id, winner, won=row.winner_id == row.player_id)
+    return RaceResult(row.race_id, winner, row.winner_id, won=row.winner_id == row.player_id)
 
 
 _RACE = games.alias("race")

@@ -202,6 +202,7 @@ class RaceResult:
 
     game_id: int
     winner: str | None
+    winner_id: int | None
     won: bool
 
 
