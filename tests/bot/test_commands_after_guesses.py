@@ -62,6 +62,18 @@ async def test_share_after_the_winning_guess_shares_that_game(harness):
     assert "start=c_" in await harness.last_reply(ADA)
 
 
+@pytest.mark.parametrize("command", ["/stats", "/top", "/board", "/hint", "/friends"])
+async def test_a_reply_is_the_same_whether_or_not_the_worker_has_scored_the_win(harness, command):
+    await harness.private(ADA, "/new")
+
+    await harness.private(ADA, SECRET, command)
+
+    early_reply = await harness.last_reply(ADA)
+    assert (await kinds_after_the_worker(harness, ADA))[-2:] == ["ended", "text"]
+    await harness.private(ADA, command)
+    assert await harness.last_reply(ADA) == early_reply
+
+
 @pytest.mark.parametrize("command", ["/giveup", "/giveup yes"])
 @pytest.mark.parametrize(("guess", "ending"), [(SECRET, "cracked"), (MISS, "out_of_guesses")])
 @pytest.mark.parametrize("is_scored", [False, True])

@@ -28,6 +28,7 @@ def _touches(arguments: Sequence[str]) -> Touches:
     menu=Menu.PRIVATE,
     order=25,
     in_groups=only_in_private,
+    after_guesses=True,
     completions={"": (_TYPED_ARGUMENTS,)},
 )
 def friends_(turn: Turn) -> None:

@@ -99,7 +99,15 @@ def _start(
                 turn.reply(turn.texts.room_dormant(dormant), turn.texts.room_dormant_button())
 
 
-@command("board", touches=Touches.CHAT, menu=Menu.GROUPS, order=40, senders=ANYONE, takes_arguments=False)
+@command(
+    "board",
+    touches=Touches.CHAT,
+    menu=Menu.GROUPS,
+    order=40,
+    senders=ANYONE,
+    takes_arguments=False,
+    after_guesses=True,
+)
 def board(turn: Turn) -> None:
     """Move the open game's card to the bottom of the chat, or show how the last game ended."""
     finished_board = games.show_board(turn.ctx)

@@ -9,7 +9,7 @@ from codemojex.play.actions import hints
 from codemojex.play.actions.types import Touches
 
 
-@command("hint", touches=Touches.CHAT, order=70, takes_arguments=False)
+@command("hint", touches=Touches.CHAT, order=70, takes_arguments=False, after_guesses=True)
 def hint(turn: Turn) -> None:
     """Ask for a hint, which is always sent in private."""
     if hints.ask(turn.ctx) is None:

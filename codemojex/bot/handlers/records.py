@@ -18,7 +18,7 @@ _CHAT, _GLOBAL = "chat", "global"
 _NUMBER = re.compile(r"[1-9][0-9]{0,17}")
 
 
-@command("stats", touches=Touches.PLAYER, menu=Menu.PRIVATE, order=140)
+@command("stats", touches=Touches.PLAYER, menu=Menu.PRIVATE, order=140, after_guesses=True)
 def stats(turn: Turn) -> None:
     """Show the player's statistics. ``games [PAGE]`` lists their past games, and ``game ID`` shows one of them."""
     texts = turn.texts
@@ -46,6 +46,7 @@ def stats(turn: Turn) -> None:
     menu=Menu.GROUPS,
     order=130,
     senders=ANYONE,
+    after_guesses=True,
     completions={"": (tuple(Period),)},
 )
 def top(turn: Turn) -> None:
