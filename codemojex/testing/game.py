@@ -68,6 +68,7 @@ class Game:
 
         Raises:
             RuntimeError: the test and the fixture run on different event loops.
+            ValueError: the person with this name has another id.
         """
         if asyncio.get_running_loop() is not self._loop:
             raise RuntimeError(
@@ -77,7 +78,13 @@ class Game:
         if name not in self._participants:
             person = self.telegram.person(name, id, language, username=username)
             self._participants[name] = Participant(self, person, self.show(Chat(self, person.id, name)))
-        return self._participants[name]
+        participant = self._participants[name]
+        if id is not None and id != participant.id:
+            raise ValueError(
+                f"the id of {name} must be {participant.id}, not {id}, because the same name returns the same person. "
+                "Give the second person another name."
+            )
+        return participant
 
     async def group(
         self,

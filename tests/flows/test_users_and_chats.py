@@ -154,3 +154,12 @@ async def test_a_game_continues_after_the_bot_is_removed_and_added_again(game):
     await group.bo.guesses(group.secret)
 
     assert group.winner == "Bo"
+
+
+async def test_person_refuses_a_known_name_with_another_id(game):
+    alex = await game.person("Alex", id=101)
+
+    with pytest.raises(ValueError, match="101"):
+        await game.person("Alex", id=102)
+
+    assert await game.person("Alex", id=101) is await game.person("Alex") is alex
