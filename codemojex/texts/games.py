@@ -77,8 +77,8 @@ class GameTexts(TextsMixin):
         return self.pinned(pins) if any(pins) else self._say("pins-cleared")
 
     def vote(self, votes: int, votes_needed: int) -> Html:
-        """Show the votes to give up, and how many are needed."""
-        return self._say("vote", votes, needed=votes_needed)
+        """Show the votes to give up, and how many are needed. There are none once every voter has left."""
+        return self._say("vote", votes, needed=votes_needed) if votes else self._say("vote-none")
 
     def vote_button(self, data: payloads.Vote) -> dict[str, Any] | None:
         """Return the button that votes to give up, or None if the message's only recipient has already voted."""

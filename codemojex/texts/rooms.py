@@ -132,9 +132,11 @@ class RoomTexts(TextsMixin):
             return text
         return Html(f"{text} {self._say('member-joined-of', here=member_count, awaits=auto_start_size)}")
 
-    def member_joined_button(self, auto_start_size: int | None) -> dict[str, Any] | None:
-        """Return the Start button, unless the game starts automatically."""
-        return menu([(self._say("room-start"), _START_COMMAND)]) if auto_start_size is None else None
+    def member_joined_button(self, auto_start_size: int | None, *, playing: bool) -> dict[str, Any] | None:
+        """Return the Start button, unless a game is open or starts automatically."""
+        if playing or auto_start_size is not None:
+            return None
+        return menu([(self._say("room-start"), _START_COMMAND)])
 
     def member_left(self, name: str | None, player_id: int) -> Html:
         """Announce that a member has left."""

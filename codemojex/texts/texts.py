@@ -116,7 +116,12 @@ class Texts(
                 _for_kind(kinds.FRIEND_REPORT, lambda data: friends.report_buttons(lang, data)),
                 _for_kind(kinds.RANKED, lambda _: self.ranked_buttons()),
                 _for_kind(kinds.VOTE, self.vote_button),
-                _for_kind(kinds.JOINED, lambda data: self.member_joined_button(data.get("awaits"))),
+                _for_kind(
+                    kinds.JOINED,
+                    lambda data: self.member_joined_button(
+                        data.get("awaits"), playing=data.get("playing", False)
+                    ),
+                ),
                 _for_kind(kinds.PUT_OUT, lambda _: self.step_buttons("play")),
             ]
         )

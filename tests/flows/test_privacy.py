@@ -179,7 +179,7 @@ async def test_forget_redraws_the_board_and_the_vote_of_an_open_group_game(game)
     texts = {message.message_id: message.text for message in group.messages}
     assert "Ada" in texts[board.message_id]
     assert "Zebediah" not in texts[board.message_id]
-    assert texts[vote.message_id] == "0 of 2 votes to give up."
+    assert texts[vote.message_id] == "Nobody is voting to give up now."
 
 
 async def test_forget_leaves_the_later_vote_of_another_player(game):
@@ -207,7 +207,7 @@ async def test_forget_redraws_the_cards_and_the_vote_in_a_friends_room(game):
 
     await zebediah.says("/privacy forget yes")
 
-    assert shown(ada.chat, "votes to give up") == ["0 of 2 votes to give up."]
+    assert shown(ada.chat, "to give up") == ["Nobody is voting to give up now."]
     assert len(shown(ada.chat, "Zebediah")) == before - 2
 
 

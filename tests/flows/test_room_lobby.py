@@ -6,7 +6,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
-from tests.flows.steps import buttons, crack
+from tests.flows.steps import buttons, crack, create_room
 from tests.support.wording import message_text
 
 pytestmark = pytest.mark.game(secret=None, dice=7, usual="")
@@ -122,3 +122,14 @@ async def test_opening_a_dormant_room_wakes_it_without_interrupting_a_solo_game(
 
     assert bo.chat.winner == "Bo"
     assert kinds(game) == ["private", "link"]
+
+
+async def test_the_news_of_a_new_member_offers_to_start_only_if_no_race_is_running(game):
+    code = await create_room(game, "Bo")
+    ada, cy = await game.person("Ada"), await game.person("Cy")
+    await ada.says("/new")
+
+    await cy.starts(f"r_{code}")
+
+    news = [message for message in ada.chat.messages if "joined your room" in message.text]
+    assert [bool(message.keyboard) for message in news] == [True, False]

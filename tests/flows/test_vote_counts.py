@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from datetime import timedelta
 
 import pytest
@@ -27,9 +28,7 @@ async def start_race(game, *names):
 
 
 def vote_shown(chat):
-    [text] = [
-        message.text for message in chat.messages if " of " in message.text and "give up" in message.text
-    ]
+    [text] = [message.text for message in chat.messages if re.search("vot(es|ing) to give up", message.text)]
     return text
 
 
@@ -93,7 +92,7 @@ async def test_the_last_of_two_counts_is_shown_although_the_first_was_still_pend
     game.app.announce(await game.app.store.transact(leave_at_once))
     await game.rest()
 
-    assert vote_shown(ada.chat) == "0 of 2 votes to give up."
+    assert vote_shown(ada.chat) == "Nobody is voting to give up now."
 
 
 @pytest.mark.thorough
@@ -101,7 +100,7 @@ async def test_the_vote_of_a_player_who_rejoins_counts_again(game):
     code, ada, bo, _ = await start_race(game, "Bo", "Cy")
     await bo.says("/giveup")
     await leave_race(bo)
-    assert "0 of 2" in vote_shown(ada.chat)
+    assert vote_shown(ada.chat) == "Nobody is voting to give up now."
     await ada.says("/giveup")
     assert game.games[0].open
 

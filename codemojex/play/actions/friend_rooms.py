@@ -155,6 +155,7 @@ def join(ctx: Context, code: str, confirmed_race: int | None = None) -> Joined:
     others = [member for member in room_members if member.player_id != player.id]
     if previous_room is None or previous_room.id != room.id:
         data = payloads.Joined(name=player.name, id=player.id, here=len(room_members), awaits=room.awaits)
+        data["playing"] = ctx.running(room) is not None
         ctx.write(*(kinds.JOINED.to(other.player_id, data, player_id=player.id) for other in others))
         if previous_room is not None:
             _announce_departure(ctx, previous_room)

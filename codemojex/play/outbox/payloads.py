@@ -195,10 +195,12 @@ class Joined(Person):
     """A player who has joined a friends' room.
 
     ``here`` is the number of members. ``awaits`` is the number at which a game starts automatically, if set.
+    ``playing`` is true if the room had an open game when they joined.
     """
 
     here: int
     awaits: int | None
+    playing: NotRequired[bool]
 
 
 class Rematch(Person):

@@ -46,7 +46,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
         texts.notice("hint", {"symbol": "🍎", "position": 3, "left": 1, "in_group": True, "group": name}),
         texts.hint_in_private(),
         *(texts.hint_needs_start(bot) for bot in ("codemojex_bot", None)),
-        *(texts.vote(votes, 30) for votes in (1, 21)),
+        *(texts.vote(votes, 30) for votes in (0, 1, 21)),
         *(texts.notice("result", data) for data in (makers.result(), makers.pegs(), makers.blind())),
         texts.notice("late", makers.result(late=True)),
         *(texts.notice("safe", {"guesses": guesses}) for guesses in (1, 2, 21)),

@@ -87,6 +87,7 @@ button-failed = That didn't work. Please try again.
 ## Giving up
 
 vote = { $n } of { $needed } votes to give up.
+vote-none = Nobody is voting to give up now.
 vote-button = 🏳️ Give up { $votes }/{ $needed }
 vote-how = Send /giveup to add your vote.
 vote-named = 🏳️ <b>{ $name }</b> wants to give up.

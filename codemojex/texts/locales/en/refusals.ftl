@@ -77,7 +77,7 @@ refused-bad-minutes = “{ $option }” isn't a valid time limit. Choose { $leas
 
 ## Hints and pins
 
-refused-hint-just-given = You've just had a hint. Tap again if you want another.
+refused-hint-just-given = You've just had a hint. For another, wait a moment and tap again.
 refused-topic-unknown = This button is too old for me to tell which topic it's in. Send { $command } here instead.
 refused-no-hints-left =
     { $n ->

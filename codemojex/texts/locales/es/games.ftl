@@ -80,6 +80,7 @@ button-failed = Algo falló. Prueba otra vez.
 ## Rendirse
 
 vote = Votos para rendirse: { $n } de { $needed }.
+vote-none = Ahora nadie vota por rendirse.
 vote-button = 🏳️ Rendirse { $votes }/{ $needed }
 vote-how = Envía /giveup para sumar tu voto.
 vote-named = 🏳️ <b>{ $name }</b> quiere rendirse.

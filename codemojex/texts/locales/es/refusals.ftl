@@ -77,7 +77,7 @@ refused-bad-minutes = «{ $option }» no sirve como tiempo límite. Elige de { $
 
 ## Pistas y emojis fijados
 
-refused-hint-just-given = Acabas de recibir una pista. Toca otra vez si quieres otra.
+refused-hint-just-given = Acabas de recibir una pista. Si quieres otra, espera un momento y vuelve a tocar.
 refused-topic-unknown = Este botón es muy antiguo y no sé en qué tema está. Envía { $command } aquí.
 refused-no-hints-left =
     { $n ->

@@ -80,6 +80,7 @@ button-failed = Não deu certo. Tente de novo.
 ## Giving up
 
 vote = { $n } de { $needed } votos para desistir.
+vote-none = Agora ninguém está votando para desistir.
 vote-button = 🏳️ Desistir { $votes }/{ $needed }
 vote-how = Mande /giveup para votar também.
 vote-named = 🏳️ <b>{ $name }</b> quer desistir.

@@ -77,7 +77,7 @@ refused-bad-minutes = “{ $option }” não serve como tempo limite. Escolha de
 
 ## Hints and pins
 
-refused-hint-just-given = Você acabou de receber uma dica. Toque de novo se quiser outra.
+refused-hint-just-given = Você acabou de receber uma dica. Se quiser outra, espere um instante e toque de novo.
 refused-topic-unknown = Este botão é muito antigo, e não sei em qual tópico ele está. Envie { $command } aqui.
 refused-no-hints-left =
     { $n ->
