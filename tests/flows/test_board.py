@@ -65,7 +65,7 @@ async def test_hint_and_give_up_buttons_apply_to_their_own_game_during_the_daily
     for _ in range(2):
         await ada.presses(message_text("card-hint"), on=solo)
         await game.pass_time(seconds=2)  # a quicker second press is a double tap
-    [solo] = [each for each in ada.chat.messages if each.message_id == solo.message_id]
+        [solo] = [each for each in ada.chat.messages if each.message_id == solo.message_id]
     assert solo.callback_data(message_text("card-hint")) is None
     await ada.presses(message_text("card-more"), on=solo)
     await ada.presses(message_text("card-give-up"))
