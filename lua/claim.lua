@@ -27,11 +27,10 @@ ARGV   1 lease      int     ms from now
        7 marks      int     1 if the caller also marks single attempts before it starts them (see start.lua); else 0
        8 ranks      string  the namespace of the groups that stand for priorities, or ''
        9 generation string  the value of that field of `meta` when the caller declared its limits, or ''
-       10 fill      int     optional: the most ms that jobs wait for their batch to fill
-       11 batch     int     with `fill`: the number of jobs in a full batch
+       10 fill      int     the most ms that jobs wait for their batch to fill; 0 if they do not wait
+       11 batch     int     the number of jobs in a full batch
 BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit permits; the review's fields; holder
-       meta         hash    `paused` stops claims; `rate`; `lane_rates` if any lane has a rate limit; `generation`;
-                            `filling`
+       meta         hash    `paused` stops claims; `rate`; `lane_rates` if a lane has a rate; `generation`; `filling`
        g:<group>:pending zset waiting jobs of a lane
        paused       set     paused groups
        groups       set     groups whose lane has jobs
@@ -58,8 +57,7 @@ REPLY  {id, payload, terms ...}  the jobs served, lanes first
 FULL   runs: it serves existing work
 ]]
 local pending, ring, active, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
-local lease, size, source, review, bytes, vacates, marks, ranks, generation = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7], ARGV[8], ARGV[9]
-local fill, batch = ARGV[10], ARGV[11]
+local lease, size, source, review, bytes, vacates, marks, ranks, generation, fill, batch = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7], ARGV[8], ARGV[9], ARGV[10], ARGV[11]
 
 -- include: number
 -- include: branded
@@ -76,8 +74,9 @@ end
 if not bytes then
   return redis.error_reply('EMQARG bytes must be a whole number')
 end
-if fill and not (positive(fill) and positive(batch)) then
-  return redis.error_reply('EMQARG fill and batch must be whole numbers above 0')
+local fills = (fill or '0') ~= '0'
+if fills and not (positive(fill) and positive(batch)) then
+  return redis.error_reply('EMQARG fill and batch must be whole numbers, and batch above 0')
 end
 if mixed and source ~= 'lanes+pending' and source ~= 'pending+lanes' then
   return redis.error_reply("EMQARG a source must be 'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'")
@@ -114,7 +113,7 @@ if settings.rate or settings.lane_rates then
 end
 
 local after_claim = nil
-if fill then
+if fills then
   fill, batch = positive(fill), positive(batch)
   -- include: filling
 end

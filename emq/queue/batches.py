@@ -247,9 +247,7 @@ async def claim_from(
     while len(claims) < size:
         slice_size = min(size - len(claims), CLAIM_SLICE[source])
         args = (lease_ms, slice_size, source, int(review), max_bytes or 0, int(vacates), int(marks), ranks)
-        filling = (
-            (fill_ms, size) if fill_ms and not claims else ()
-        )  # later slices take the rest of that batch
+        filling = (0 if claims else fill_ms, size)  # later slices take the rest of that batch
         try:
             new_claims, wait_ms = await _claim_slice(conn, keys, (*args, generation, *filling), lease_ms)
         except EmqError:

@@ -25,6 +25,7 @@ from .tokens import about
 from .validation import (
     encode_payloads,
     item_shape_error,
+    non_negative_ms,
     place_in_lane,
     positive_ms,
     raise_if_refused,
@@ -345,7 +346,7 @@ class Lanes(QueueBase):
         marks: bool = False,
         ranks: str = "",
         _generation: str = "",
-        _fill_ms: int = 0,
+        _fill_ms: Milliseconds = 0,
     ) -> tuple[list[Claim], int | None]:
         """Like :meth:`claim_any`, but also return the milliseconds until a rate limit allows a claim, or ``None``.
 
@@ -388,7 +389,7 @@ class Lanes(QueueBase):
             marks,
             DJANGO_RANKS if first == "priority" else ranks,
             _generation,
-            _fill_ms,
+            non_negative_ms(_fill_ms, "_fill_ms"),
         )
 
     async def pause(self, group: Lane) -> bool:

@@ -139,7 +139,7 @@ async def test_the_health_check_counts_a_batch_as_due_only_once_it_is_full_or_la
     assert (await read_backlog(here)).due == 5
 
 
-@pytest.mark.parametrize("filling", [(0, 5), ("soon", 5), (1_000, 0), (1_000,)], ids=str)
+@pytest.mark.parametrize("filling", [(-1, 5), ("soon", 5), (1_000, 0), (1_000,)], ids=str)
 async def test_malformed_arguments_claim_nothing(here, filling):
     await add(here, 5)
     k = Keyspace(here.name)

@@ -101,7 +101,7 @@ def test_the_class_of_the_items_may_be_defined_after_the_task(monkeypatch):
         {"process": True},
         {"middleware": [lambda: None]},
     ],
-    ids=str,
+    ids=lambda option: next(iter(option)),
 )
 def test_an_invalid_option_is_refused_by_its_name(option):
     with pytest.raises(emq.MalformedArgument, match=next(iter(option))):
