@@ -119,7 +119,7 @@ async def test_a_rewritten_page_fails_the_check_only_if_its_scripts_cannot_run(p
     for proxy.rewrite, level in {
         ("<script>", '<script type="4f1c-text/javascript">'): Level.FAILED,
         ("<script>", '<script defer src="data:text/javascript;base64,">'): Level.FAILED,
-        ("STALL_MS=8000", "STALL_MS=8e3"): Level.FAILED,
+        ("STALL_MS = 8000", "STALL_MS=8e3"): Level.FAILED,
         ("<script>", '<script type="text/javascript" nonce="1">'): Level.OK,
         ("</body>", '<script src="/analytics.js"></script></body>'): Level.OK,
     }.items():

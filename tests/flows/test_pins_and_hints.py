@@ -230,14 +230,19 @@ async def test_a_hint_fills_its_spot_in_the_draft_but_leaves_a_typed_guess_alone
 
 
 @pytest.mark.game(secret="🍎🍌🍇🍓", usual="")
-@pytest.mark.parametrize("wrong_pin", ["1 🍒", "2 🍎"])
-async def test_a_hint_removes_only_the_pin_that_it_contradicts(game, wrong_pin):
+@pytest.mark.parametrize(
+    ("pins", "slots"),
+    [(["1 🍒", "2 🍇", "3 🍌"], "🍎🍇🍌🍓"), (["2 🍎"], "🍎⬜⬜🍓")],
+    ids=["on its spot", "of its emoji"],
+)
+async def test_a_hint_removes_only_the_pin_that_it_contradicts(game, pins, slots):
+    """A hint reveals a pinned spot only if no other is left."""
     ada = await game.person("Ada")
-    await ada.says("/new", f"/pin {wrong_pin}", "/pin 4 🍓")
+    await ada.says("/new", *(f"/pin {pin}" for pin in pins), "/pin 4 🍓")
 
     await ada.says("/hint", "/board")
 
-    assert has_message(ada.last, "composer", slots="🍎⬜⬜🍓")
+    assert has_message(ada.last, "composer", slots=slots)
 
 
 @pytest.mark.game(secret="🍎🍌🍇🍓", usual="", miniapp=True)

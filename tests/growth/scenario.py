@@ -120,6 +120,11 @@ async def settled_daily(stage: Stage) -> None:
     await stage.call(app, f"POST api/games/{game_id}/share")
     await stage.say(player, "/privacy forget no", "/privacy forget yes")
 
+    async def merge_decisions() -> None:
+        stage.game.app.watched.decision_keeper.wake()  # as each backup does
+
+    await stage.cycle("merge the deletions and bans", merge_decisions)
+
 
 @scene
 async def leaderboards(stage: Stage) -> None:
@@ -161,6 +166,8 @@ async def solo_and_duel_in_chat(stage: Stage) -> None:
     cy, di = await stage.game.person("Cy"), await stage.game.person("Di")
     await stage.say(cy, "/new ?", "/new", "/hint", "/coach yes", f"{NEAR_MISS}🍍", f"/guess {NEAR_MISS}")
     await stage.do("edit", cy.edits(CODE))
+    await stage.say(cy, "/giveup yes", "/new", NEAR_MISS)
+    await stage.tap(cy, r"g:\d+:hint:\d+")
     await stage.say(cy, "/giveup yes", "/new", _CODE_NAMES, "/share")
     await stage.say(di, f"/start {challenge_payload(await stage.value(_CHALLENGE_CODE, player=cy.id))}", CODE)
     duel_id = await stage.last_game_id(di)
