@@ -30,6 +30,9 @@ class SyncBuffer:
         self._app = app
         self._pending = pending
 
+    def __repr__(self) -> str:
+        return f"<SyncBuffer with {self._pending.count:,} unconfirmed calls>"
+
     def add(self, call: PreparedCall[Any]) -> None:
         """Take a call from ``task.prepare(...)``. Block while the buffer holds 2,000 calls or 16 MiB of payloads.
 
@@ -64,6 +67,9 @@ class Buffer:
     def __init__(self, app: App, pending: PendingCalls) -> None:
         self._app = app
         self._pending = pending
+
+    def __repr__(self) -> str:
+        return f"<Buffer with {self._pending.count:,} unconfirmed calls>"
 
     def add(self, call: PreparedCall[Any]) -> Awaitable[None]:
         """Take a call, as `SyncBuffer.add` does. Await the result, which waits while the buffer is full.

@@ -61,6 +61,11 @@ class PendingCalls:
         self._burst_count = 0
 
     @property
+    def count(self) -> int:
+        """The number of calls that are not known to have landed."""
+        return len(self._calls_and_sizes)
+
+    @property
     def is_inherited(self) -> bool:
         """Whether this process is a fork of the one that holds the calls."""
         return os.getpid() != self._pid
