@@ -4,28 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.flows.steps import crack, create_room
-
-
-async def challenge(game, api):
-    cy = await game.person("Cy")
-    await cy.says("/new")
-    await crack(cy)
-    link = (await api.ok(cy, "POST", f"api/games/{cy.chat.played.id}/share"))["link"]
-    return f"api/challenges/{link.rpartition('=c_')[2]}"
-
-
-async def rematch(game, api):
-    ada = await game.person("Ada")
-    duel = (await api.ok(ada, "POST", await challenge(game, api)))["game"]
-    await game.rest()
-    await crack(ada)
-    return f"api/games/{duel['id']}/rematch"
-
-
-async def another_room(game, api):
-    code = (await api.ok(await game.person("Cy"), "PUT", "api/room"))["room"]["code"]
-    return f"api/rooms/{code}/members"
+from tests.flows.steps import create_room
+from tests.miniapp.ways_out import another_room, challenge, rematch
 
 
 @pytest.mark.parametrize("way_out", [challenge, rematch, another_room])

@@ -7,7 +7,7 @@ from playwright.async_api import expect
 
 from tests.miniapp.page.app import FAR, SECRET
 from tests.miniapp.page.gateway import gateway, visitor
-from tests.miniapp.test_leaving_a_race import another_room, challenge, rematch
+from tests.miniapp.ways_out import another_room, challenge, rematch
 from tests.support.wording import message_text
 
 __all__ = ["gateway", "visitor"]

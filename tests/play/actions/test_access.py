@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import pkgutil
 from dataclasses import replace
-from importlib import import_module
 
 import pytest
 
@@ -24,9 +22,7 @@ from codemojex.game.refusals import (
     UnderMaintenance,
     WrongLength,
 )
-from codemojex.play import actions
 from codemojex.play.actions import coach, daily, friend_rooms, games, guesses, keyboard, privacy, settings
-from codemojex.play.actions.action import Action
 from codemojex.play.actions.action import action as as_action
 from codemojex.play.actions.guesses import TypedText
 from codemojex.play.context import Actor
@@ -36,18 +32,12 @@ from codemojex.play.privacy.requests import RequestKind
 from codemojex.store import schema
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.errors import StoreDown
+from tests.play.actions.declared import ACTIONS
 from tests.play.actions.front_end import ADA, BO, GROUP, GUESS, HARD, in_group, new_runner
 from tests.play.makers import T0
 from tests.support.statements import rows
 
 pytestmark = pytest.mark.slow
-
-ACTIONS = {
-    f"{module.name.removeprefix(f'{actions.__name__}.')}.{name}": each
-    for module in pkgutil.walk_packages(actions.__path__, f"{actions.__name__}.")
-    for name, each in vars(import_module(module.name)).items()
-    if isinstance(each, Action)
-}
 
 
 async def ban(runner, actor):

@@ -37,7 +37,7 @@ from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.views.leaderboards import Period
 from codemojex.store import schema
-from tests.play.actions.test_access import ACTIONS
+from tests.play.actions.declared import ACTIONS
 from tests.support.duels import challenge_code, finish_duel, room_code
 from tests.support.intake import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, T0, IntakeHarness
 
