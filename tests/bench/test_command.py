@@ -16,7 +16,6 @@ from bench import page, records, scenarios
 from bench.records import ROOT, Raw, Record
 
 RESULTS = records.load(ROOT / "bench/results")
-NO_RUNS = {"runs": {}, "absent": {}}
 
 
 @dataclass
@@ -40,7 +39,7 @@ class Bench:
     def _section(self, name: str, _: object, run_folder: Path) -> Callable[[], Raw]:
         self.measured[name] += 1
         (run_folder / "peers.md").touch()
-        return self.measure.get(name, lambda: RESULTS[name].data if name in RESULTS else NO_RUNS)
+        return self.measure.get(name, lambda: RESULTS[name].data)
 
 
 @pytest.fixture
