@@ -71,6 +71,11 @@ def counts_open_dailies(release: str) -> bool:
     return release not in ("80f80da", "2272a5b")
 
 
+def counts_blind_games(release: str) -> bool:
+    """Return whether the statistics of a frozen database's release included blind games, as 0.13.0's do."""
+    return release not in ("80f80da", "2272a5b", "71dd5f3", "e6a0543", "a21040f", "fe328bc")
+
+
 def ranks_open_dailies(release: str) -> bool:
     """Return whether a release's `/top` included a finished daily before its day had ended."""
     return release not in ("80f80da", "2272a5b", "71dd5f3")

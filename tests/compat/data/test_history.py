@@ -10,9 +10,13 @@ from datetime import timedelta
 from functools import partial, reduce
 
 import pytest
+from sqlalchemy import union_all
 
 import emq
+from codemojex.game.modes import Mode
+from codemojex.play.views import stats
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
+from codemojex.store.schema import games
 from codemojex.testing.miniapp import ApiError
 from tests.compat.data import changes, leaderboards
 from tests.compat.data.changes import STREAK_COLUMNS
@@ -86,6 +90,10 @@ async def test_players_see_the_same_proofs_totals_and_leaderboards(upgraded, gam
     # tests/flows/test_daily_stats.py covers the difference.
     if not changes.counts_open_dailies(upgraded.release):
         monkeypatch.setattr("codemojex.play.daily.unsettled.of", lambda *_: [])
+    if not changes.counts_blind_games(upgraded.release):
+        kept, deleted = stats._SELECT_RESULTS_BY_LEVEL.selects
+        without_blind = union_all(kept.where(games.c.mode != Mode.BLIND), deleted).order_by("guesses")
+        monkeypatch.setattr(stats, "_SELECT_RESULTS_BY_LEVEL", without_blind)
     if upgraded.restarts:
         await check_mini_app_responses(upgraded, game)
     await check_replies(upgraded, game)
