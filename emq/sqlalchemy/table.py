@@ -21,7 +21,7 @@ def define_table(name: str, metadata: sa.MetaData) -> sa.Table:
     if (known := metadata.tables.get(f"{metadata.schema}.{name}" if metadata.schema else name)) is not None:
         # The table is already defined, as happens when an app factory runs more than once.
         return known
-    return sa.Table(
+    table = sa.Table(
         name,
         metadata,
         sa.Column("id", sa.BigInteger().with_variant(sa.Integer(), "sqlite"), primary_key=True),
@@ -40,6 +40,11 @@ def define_table(name: str, metadata: sa.MetaData) -> sa.Table:
         # worker has meanwhile deleted, could then mark a new row with the same id as sent.
         sqlite_autoincrement=True,
     )
+    # Python 3.11 creates an object's `__dict__` when it is first read, and can corrupt it if two threads do that at
+    # once. The relay and the application would, when each compiles its first statement.
+    for column in table.columns:
+        vars(column.type)
+    return table
 
 
 class CoreTable:
