@@ -41,7 +41,8 @@ def define_table(name: str, metadata: sa.MetaData) -> sa.Table:
         sqlite_autoincrement=True,
     )
     # Python 3.11 creates an object's `__dict__` when it is first read, and can corrupt it if two threads do that at
-    # once. The relay and the application would, when each compiles its first statement.
+    # once. SQLAlchemy reads a type's `__dict__` when it compiles a statement, which the relay's thread and the
+    # application's can do at the same time. So create each one here, before any thread shares the table.
     for column in table.columns:
         vars(column.type)
     return table

@@ -37,6 +37,8 @@ BREAKS: list[Break] = [
     Break(EMQ, "If a GET view on SQLite with `ATOMIC_REQUESTS`"),
     Break(EMQ, "If a test under `manage.py test` must reach the configured server"),
     Break(EMQ, "If a raw batch handler raises to fail or postpone its whole batch"),
+    Break(EMQ, "If an async task returns a coroutine"),
+    Break(GAME, "If you run with `BACKUP_DIR=off`"),
     Break(EMQ, "If a task's program reads the worker's standard input"),
     Break(EMQ, "If `@app.task` decorates a method or a class method"),
     Break(EMQ, "If an argument has more than 200 levels"),
