@@ -64,7 +64,6 @@ def keeping_outcomes(layer: Middleware) -> Middleware:
         answer = await layer(jobs, call_and_note)
         return {**outcomes, **(answer or {})} if isinstance(answer, Mapping | None) else answer
 
-    if handlers.is_builtin(layer):
-        return layer
-    run.__module__ = getattr(layer, "__module__", "")  # it remains the application's, for the integrations
+    # The worker reads a middleware's module to tell the application's from emq's own; see `handlers.is_builtin`.
+    run.__module__ = getattr(layer, "__module__", "")
     return run
