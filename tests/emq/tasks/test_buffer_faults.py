@@ -225,6 +225,20 @@ def test_no_call_of_a_lane_lands_before_a_refused_earlier_one(shop, script):
     assert requests == [ids[:100], ids[100:200], ids[100:200], ids[100:200], ids[200:]]
 
 
+def test_a_permanent_refusal_holds_back_later_calls_while_a_transient_one_is_resent(shop, script):
+    refused, resent = (shop.record.using(lane=lane).prepare(0) for lane in ("ada", "bo"))
+    later = shop.record.using(lane="ada", key="later").prepare(0)  # its key needs a request of its own
+
+    async def refuse_both(_, batch):
+        return [emq.Refused("NOPERM"), FULL], batch.ids
+
+    script.append(refuse_both)
+    with pytest.raises(emq.NotLanded) as raised:
+        add_as_one_burst(shop, [refused, resent, later])
+
+    assert (raised.value.calls, shop.record.queue.counts().waiting) == ([refused, later], 1)
+
+
 @pytest.mark.parametrize(
     ("options", "text", "sizes"),
     [
