@@ -285,10 +285,13 @@ class Weather:
         elif fault == "outage":
             self._proxy.refuse()
             self._loop.call_soon_threadsafe(self._proxy.cut)
-            await until(lambda: not self._proxy.open_connections)
         elif fault == "full":
             self._server.command("CONFIG", "SET", "maxmemory", 1)
         try:
+            if (
+                fault == "outage"
+            ):  # the buffer's timeout can cancel this wait, and the outage must end then too
+                await until(lambda: not self._proxy.open_connections)
             return await send_batch(conn, batch)
         finally:
             self._proxy.heal()
