@@ -69,8 +69,9 @@ from .ids import BrandedId, Minter, encode, group, group_number, is_valid, mint,
 from .keys import Keyspace, slot
 from .queue.connector import Connector
 from .queue.events import Event, Events
-from .queue.jobs import Queue, send_until_landed
 from .queue.lanes import Lanes
+from .queue.queue import Queue
+from .queue.resending import send_until_landed
 from .results import (
     DONE,
     DUPLICATE,

@@ -8,8 +8,8 @@ from collections.abc import Collection, Coroutine, Iterable
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar
 
 from ..queue.dead_letter_log import describe_job, task_name
-from ..queue.jobs import Queue
 from ..queue.lane_names import read_name
+from ..queue.queue import Queue
 from ..results import Children
 from ..support.trace_context import without_envelope
 from .lease import Lease

@@ -15,9 +15,9 @@ from ..outbox.rows import new_row
 from ..outbox.store import AppOutbox
 from ..queue.dropped_calls import watched
 from ..queue.flows import Child, OnDeath
-from ..queue.jobs import Queue
 from ..queue.lane_names import NO_LANE
 from ..queue.outgoing import Answers, Batch, Outgoing, batch_refusal, send_calls
+from ..queue.queue import Queue
 from ..queue.send_options import SendOptions
 from ..queue.validation import encode_payload
 from ..results import DUPLICATE, ENQUEUED, Refused

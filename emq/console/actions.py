@@ -11,7 +11,7 @@ from ..monitoring.fleet import CANCELLED_RUN_NOTE, describe_extra_run
 from ..monitoring.work_names import work_name
 from ..queue import task_jobs
 from ..queue.flow_children import dead_children
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..queue.search import Search, Selection, extract_job_id
 from ..queue.views import State
 from ..results import Requeued

@@ -13,7 +13,7 @@ from ..monitoring.journal import read_last_runs
 from ..monitoring.metrics import Metric, fleet_metrics, of_queue
 from ..monitoring.previews import Previews
 from ..monitoring.work_names import work_name
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..queue.search import extract_job_id
 from . import pages
 from .history import History

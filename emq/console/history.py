@@ -13,7 +13,7 @@ from ..errors import EmqError, NotSent, ServerRefused, reason_of
 from ..monitoring.facts import Snapshot, take_snapshot
 from ..monitoring.journal import watched_queues
 from ..queue.connector import Connector
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..results import Counts
 from .markup import Points
 

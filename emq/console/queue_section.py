@@ -16,9 +16,9 @@ from ..monitoring.previews import PAGE_LOG_BYTES, Previews
 from ..monitoring.status import Status
 from ..queue import task_jobs
 from ..queue.declarations import tasks_of_lanes
-from ..queue.jobs import Queue
 from ..queue.lane_lookup import is_in_use
 from ..queue.lane_names import parse_lane
+from ..queue.queue import Queue
 from ..queue.search import STEP_JOBS, ListedState, Search, Selection, extract_job_id, locate, read_due_ms
 from ..queue.views import State
 from . import pages

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from ..queue.jobs import Queue
 from ..queue.priorities import DJANGO_RANKS
+from ..queue.queue import Queue
 from ..worker.tasks.handler import TaskHandler
 from ..worker.tasks.runner import Runner
 from ..worker.workload import Workload

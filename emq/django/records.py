@@ -14,7 +14,7 @@ from typing import Any
 from ..app.arguments import parse_payload
 from ..keys import Keyspace
 from ..limits import ellipsize
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..queue.settling import is_lingering
 from ..queue.views import history
 from ..results import Dead

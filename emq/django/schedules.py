@@ -11,7 +11,7 @@ from django.conf import settings
 
 from ..errors import MalformedArgument
 from ..queue.declarations import Declarations
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from .calls import Call
 from .declarations import check_arguments, check_declaration, discover, options_of
 from .project import PROJECT

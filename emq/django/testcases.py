@@ -17,7 +17,7 @@ from ..durations import Duration
 from ..embedded.temporary import empty_process_server
 from ..errors import MalformedArgument
 from ..queue.dead_letter_log import task_name
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..redirection import url_in_use
 from ..testing._parts import LoneWorker
 from ..testing._runs import run_queues

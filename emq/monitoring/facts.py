@@ -13,8 +13,8 @@ from ..connection.resp import ServerError, checked
 from ..errors import ServerRefused
 from ..keys import Keyspace, wake_key
 from ..queue.admin import parse_scores
-from ..queue.jobs import Queue
 from ..queue.lane_index import LaneIndex
+from ..queue.queue import Queue
 from ..queue.search import Search
 from ..queue.views import Ages, Failure, Rate, history
 from ..results import Counts

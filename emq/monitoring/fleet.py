@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from ..errors import EmqError, ServerRefused
 from ..keys import Keyspace
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..queue.task_jobs import TaskJobs
 from .display import text, worker_name, worker_state
 from .journal import RunningJob, TaskRow, WorkerRow, read_tasks, read_workers

@@ -23,7 +23,7 @@ from ..keys import Keyspace, queue_name_from_key
 from ..queue.admin import parse_scores
 from ..queue.connector import Connector
 from ..queue.declarations import Entry
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..scripts import script
 
 MINUTE_MS = 60_000

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..queue.views import Ages
 from ..results import Counts
 from .facts import gather_facts

@@ -15,7 +15,7 @@ from ..connection.resp import Reply, Word, checked, is_error
 from ..keys import Keyspace
 from ..limits import KIB, MIB, original_size, truncate_bytes
 from ..queue.flows import CHILD_OUTCOMES, read_children
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..queue.repeats import REPEAT_FIELDS, Repeat, read_repeat
 from ..queue.views import DEAD_FIELDS, JOB_ROW_FIELDS, DeadLetter, JobRow, dead_letter, job_row
 from ..results import Children

@@ -9,8 +9,8 @@ from ..ids import is_valid, parse
 from ..keys import Keyspace
 from ..queue.admin import SAMPLE_SIZE, parse_scores
 from ..queue.flow_signals import Signal
-from ..queue.jobs import Queue
 from ..queue.lane_index import LaneIndex
+from ..queue.queue import Queue
 from ..scripts import script
 from ..support.digits import read_number
 from .thresholds import ABANDONED_MS, CRASHES, STALLED_MS

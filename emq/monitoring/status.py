@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 
 from ..errors import ServerRefused
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from .display import format_age, format_ago, format_count
 from .facts import Facts, Snapshot, gather_facts
 from .findings import Finding, Kind

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from ..connection.resp import ServerError
 from ..ids import is_valid
 from ..keys import Keyspace
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..queue.search import Search
 from ..results import Counts
 from ..support.digits import read_number

@@ -12,7 +12,7 @@ from .. import sync
 from ..errors import Cancelled, Gone, NotSent, Uncertain
 from ..queue.dead_letter_log import HEAD_BYTES, task_name
 from ..queue.job_lookup import NotInQueue, find_queue
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..queue.running_job import require_other_queue
 from ..queue.views import State
 from ..support.clock import now

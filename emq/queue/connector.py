@@ -8,7 +8,7 @@ from ..connection.native import scan
 from ..connection.transport import Transport
 from ..durations import Milliseconds
 from ..keys import QUEUE_KEYS_PATTERN, queue_name_from_key
-from .jobs import Queue
+from .queue import Queue
 
 
 class Connector(Transport):

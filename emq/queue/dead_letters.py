@@ -13,8 +13,8 @@ from ..results import Refused, Requeued
 from ..scripts import script
 from .admin import Admin, require_row
 from .batches import Progress, flush_each, read_refusal
-from .jobs import Queue
 from .lane_names import Lane, lane_id
+from .queue import Queue
 from .search import STEP_JOBS, Search, Selection
 from .tokens import about
 from .validation import require_positive, to_unix_ms

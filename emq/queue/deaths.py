@@ -19,7 +19,7 @@ from ..errors import ServerRefused
 from ..ids import gate_group, mint
 from ..keys import Keyspace
 from ..scripts import script
-from .jobs import Queue
+from .queue import Queue
 
 BATCH_SIZE = 100
 BATCH_BYTES = 1_000_000

@@ -24,9 +24,9 @@ from ..ids import group, is_valid
 from ..keys import Keyspace
 from ..support.stamps import read_stamp, with_stamp
 from .cron import stored_form
-from .jobs import Queue
 from .lanes import set_rate
 from .projects import Project, ScheduleNames
+from .queue import Queue
 
 if TYPE_CHECKING:
     from .repeats import Repeat

@@ -7,7 +7,7 @@ from collections.abc import AsyncGenerator
 from ..ids import is_valid
 from ..keys import Keyspace
 from .flows import POLICY_CODES
-from .jobs import Queue
+from .queue import Queue
 from .views import State
 
 _SCAN_COUNT = 500

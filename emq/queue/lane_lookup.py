@@ -7,9 +7,9 @@ from collections.abc import Iterable
 from ..connection.resp import checked
 from ..ids import is_valid
 from ..keys import Keyspace
-from .jobs import Queue
 from .lane_index import LaneIndex
 from .lane_names import NAMED_LANES
+from .queue import Queue
 from .search import Label, Search
 
 SAMPLE_JOBS = 100

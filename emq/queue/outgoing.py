@@ -12,7 +12,7 @@ from ..ids import mint
 from ..results import DUPLICATE, ENQUEUED, Refused, Verdict
 from ..support.clock import now
 from .flows import Child, Flow
-from .jobs import Queue
+from .queue import Queue
 from .send_options import SendOptions
 from .settling import MIN_KEPT_ID_MS
 from .validation import raise_if_refused, refuse_invalid_ids

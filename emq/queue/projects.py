@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from ..connection.resp import checked, pairs
 from ..keys import Keyspace
 from ..support.stamps import marks_of
-from .jobs import Queue
+from .queue import Queue
 
 ANY_PROJECT_VARIABLE = "EMQ_ANY_PROJECT"
 

@@ -11,7 +11,7 @@ from ..keys import Keyspace
 from ..results import Dead, Held
 
 if TYPE_CHECKING:
-    from .jobs import Queue
+    from .queue import Queue
 
 
 class JobOfWorker(Held, Protocol):

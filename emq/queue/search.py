@@ -24,9 +24,9 @@ from .admin import parse_scores
 from .batches import Progress
 from .dead_letter_log import HEAD_BYTES, task_name
 from .declarations import TASK_LANES
-from .jobs import Queue
 from .lane_names import lane_id, read_name
 from .priorities import APP_RANKS, DJANGO_RANKS
+from .queue import Queue
 from .views import State
 
 NO_TASK = "(no task)"

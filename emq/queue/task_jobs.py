@@ -12,7 +12,7 @@ from ..keys import Keyspace
 from ..scripts import script
 from .batches import Progress
 from .flow_signals import deliver_signals
-from .jobs import Queue
+from .queue import Queue
 from .search import Search
 
 STEP_CHANGES = 100

@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 
 from ..keys import Keyspace
 from ..scripts import script
-from .jobs import Queue
+from .queue import Queue
 
 
 class Needs(NamedTuple):

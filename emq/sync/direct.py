@@ -34,7 +34,7 @@ from ..support.interrupts import reraise_if_interrupt
 if TYPE_CHECKING:
     from ..connection.server import Server
     from ..connection.stream import Stream
-    from ..queue.jobs import Queue
+    from ..queue.queue import Queue
     from .loop_thread import LoopThread
 
 MAX_FRAME_BYTES = 1 << 16

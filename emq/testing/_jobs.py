@@ -11,8 +11,8 @@ from ..app.job import HeldJob, JobRecords
 from ..app.lease import Lease
 from ..errors import EmqError, MalformedArgument
 from ..ids import mint
-from ..queue.jobs import Queue
 from ..queue.lane_names import Lane, resolve, with_name
+from ..queue.queue import Queue
 from ..queue.validation import encode_payload
 from ..results import Children, Result
 from ..support.background import run_now

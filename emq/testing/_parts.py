@@ -15,7 +15,7 @@ from ..outbox.relay import OutboxRelay
 from ..outbox.store import RunBlocking, Store
 from ..queue.connector import Connector
 from ..queue.declarations import Declarations
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..results import Again, Claim, Unrunnable
 from ..worker.handlers import Outcomes, Work
 from ..worker.upkeep.heartbeat import Heartbeat

@@ -15,7 +15,7 @@ from ..durations import Duration
 from ..errors import Died, LeaseLost
 from ..integration import integrations
 from ..monitoring.stats import WorkerStats
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..results import Again, Dead, Later, described
 from ..support.clock import unfrozen
 from ..worker.fates import ItemFailed

@@ -14,7 +14,7 @@ from ..keys import Keyspace
 from ..monitoring.stats import LeaseStats, WorkerStats
 from ..outbox.store import Store
 from ..queue.admin import parse_scores
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..queue.tick import read_needs
 from ..worker.worker import Worker
 

@@ -18,7 +18,7 @@ from ..errors import Closed, EmqError, MalformedArgument, Uncertain, WrongState
 from ..integration import integrations
 from ..monitoring.stats import WorkerStats
 from ..queue.events import EventPublisher
-from ..queue.jobs import Queue
+from ..queue.queue import Queue
 from ..queue.validation import non_negative_ms
 from ..results import Claim
 from ..scripts import read_all

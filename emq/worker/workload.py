@@ -18,8 +18,8 @@ if TYPE_CHECKING:
     from ..outbox.store import RunBlocking, Store
     from ..queue.connector import Connector
     from ..queue.declarations import Declarations
-    from ..queue.jobs import Queue
     from ..queue.projects import Project
+    from ..queue.queue import Queue
     from ..results import Claim, Unrunnable
     from .batching import Batching
     from .handlers import EachHandler

@@ -8,9 +8,9 @@ from typing import Any
 
 from ...errors import EmqError, HandshakeRefused, NotSent, Uncertain, reason_of
 from ...queue.connector import Connector
-from ...queue.jobs import send_until_landed
 from ...queue.ordering import ordered_parts, superseded_ids
 from ...queue.outgoing import RESEND_WITHIN_S, Batch, batch_refusal, send_batch
+from ...queue.resending import send_until_landed
 from ...results import DUPLICATE, Refused, Verdict
 from ...support.clock import now
 from ..prepared import PreparedCall, as_batch, has_single_attempt

@@ -10,7 +10,7 @@ from typing import Any, TypeAlias
 
 from ...errors import EmqError
 from ...monitoring.metrics import Metric, of_queue, of_worker
-from ...queue.jobs import Queue
+from ...queue.queue import Queue
 from ...support.background import start_task, wait_at_most
 from ...worker.running.health import Stuck
 from ...worker.worker import Worker

@@ -18,7 +18,7 @@ from ...connection.urls import parse_url
 from ...errors import EmqError
 from ...integration import integrations
 from ...monitoring.metrics import Metric
-from ...queue.jobs import Queue
+from ...queue.queue import Queue
 from ...results import described
 from ...support.background import start_task
 from ...support.open_files import allow_open_files

@@ -26,7 +26,7 @@ from .cache_settings import (
 from .settings import django_settings
 
 if TYPE_CHECKING:
-    from ...queue.jobs import Queue
+    from ...queue.queue import Queue
 
 PROBE_TIMEOUT_S = 2.0
 """How long a starting worker waits for each cache. A cache that is down must not keep it from working."""

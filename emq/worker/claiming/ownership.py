@@ -21,8 +21,8 @@ from ...ids import created_ms, is_valid
 from ...keys import Keyspace
 from ...queue.admin import parse_scores
 from ...queue.dead_letter_log import task_name
-from ...queue.jobs import Queue
 from ...queue.projects import ANY_PROJECT_VARIABLE, Project
+from ...queue.queue import Queue
 from ...results import Claim, Unrunnable
 from ...support.background import call_on, wait_at_most
 from ...support.stamps import is_conclusive, read_stamp, stamped_end

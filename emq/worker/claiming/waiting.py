@@ -7,7 +7,7 @@ import time
 from typing import cast
 
 from ...keys import Keyspace
-from ...queue.jobs import Queue
+from ...queue.queue import Queue
 from ...support.background import start_task
 from ..retries import Retries
 

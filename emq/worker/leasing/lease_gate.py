@@ -14,7 +14,7 @@ from collections.abc import Awaitable, Callable
 
 from ...errors import Closed, reason_of
 from ...keys import Keyspace
-from ...queue.jobs import Queue
+from ...queue.queue import Queue
 from ...support.background import call_on
 from ..retries import Retries
 

@@ -20,7 +20,7 @@ from ...durations import Duration, Milliseconds, as_ms, as_seconds
 from ...errors import EmqError, ServerRefused, reason_of
 from ...monitoring.stats import LeaseStats
 from ...queue.connector import Connector
-from ...queue.jobs import Queue
+from ...queue.queue import Queue
 from ...support.background import call_on, cancel_and_wait, current_loop, wait_at_most
 from ...support.clock import now
 from ..failing_steps import FailingSteps

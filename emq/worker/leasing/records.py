@@ -14,8 +14,8 @@ from ...app.lease import Lease
 from ...connection.resp import Reply
 from ...errors import EmqError, Gone, LeaseLost, NotActive, Stale
 from ...limits import note
-from ...queue.jobs import Queue
 from ...queue.leases import Checkpoint, require_checkpoint
+from ...queue.queue import Queue
 from ...results import Children
 from ...support.background import current_loop
 from ...support.batcher import Batcher

@@ -16,7 +16,7 @@ import time
 
 from ...errors import EmqError
 from ...keys import Keyspace
-from ...queue.jobs import Queue
+from ...queue.queue import Queue
 from .dispatcher import Dispatcher
 
 POLL_INTERVAL_S = 0.25

@@ -19,7 +19,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from ...app.job import HeldJob
 from ...app.lease import Lease
 from ...errors import EmqError
-from ...queue.jobs import Queue
+from ...queue.queue import Queue
 from ...results import Again
 from ...support.background import call_on, wait_at_most
 from ..claiming.call import Call

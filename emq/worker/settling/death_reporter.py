@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 
-from ...queue.jobs import Queue
+from ...queue.queue import Queue
 from ..workload import Workload
 
 log: logging.Logger = logging.getLogger("emq.worker")

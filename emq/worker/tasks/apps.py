@@ -13,9 +13,9 @@ from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
 from ...outbox.store import Store
 from ...queue.declarations import Declarations
-from ...queue.jobs import Queue
 from ...queue.priorities import APP_RANKS
 from ...queue.projects import Project
+from ...queue.queue import Queue
 from ...results import WAIT_FOR_WORKER
 from ...support.wrappers import wrapper_above
 from ..workload import Workload

@@ -16,7 +16,7 @@ from functools import partial
 from ...backoff import refuses_one_operation
 from ...queue.deaths import enqueue_hooks
 from ...queue.flow_signals import CancelSignals, FlowSignals
-from ...queue.jobs import Queue
+from ...queue.queue import Queue
 from ...support.background import cancel_and_wait, start_task, wait_at_most
 from ..retries import Retries
 from ..workload import Workload

@@ -24,7 +24,7 @@ from typing import Any, NamedTuple
 from ...errors import Closed, NotSent, ServerRefused, Uncertain, reason_of
 from ...monitoring.journal import write_heartbeat
 from ...queue.declarations import Entry
-from ...queue.jobs import Queue
+from ...queue.queue import Queue
 from ...results import Refused
 from ...support.clock import now
 from ..running.dispatcher import Dispatcher

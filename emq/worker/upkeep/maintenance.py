@@ -15,8 +15,8 @@ from ...backoff import refuses_one_operation
 from ...keys import Keyspace
 from ...queue.core import MOVE_SLICE
 from ...queue.flow_sweep import sweep_page
-from ...queue.jobs import Queue
 from ...queue.lane_sweep import LaneSweep
+from ...queue.queue import Queue
 from ...queue.tick import Needs, read_needs
 from ...support.background import wait_at_most
 from ...support.clock import now

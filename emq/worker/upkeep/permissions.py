@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable, Iterable
 from ...connection.capabilities import find_limitation
 from ...errors import Closed, EmqError, ServerRefused
 from ...keys import Keyspace
-from ...queue.jobs import Queue
+from ...queue.queue import Queue
 from ...scripts import script
 
 RETRY_AFTER_S = 1.0
