@@ -93,6 +93,7 @@ from .results import (
 from .scripts import Script
 
 if TYPE_CHECKING:
+    from . import console as console
     from . import metrics, sync
     from . import sqlalchemy as sqlalchemy  # not in __all__, because it needs an extra
     from .app.app_task import AppTask
@@ -255,6 +256,7 @@ _LAZY_IMPORTS = {
     "Worker": "worker.worker",
     "WorkerOptions": "worker.options",
     "WorkerStats": "monitoring.stats",
+    "console": "console",
     "metrics": "metrics",
     "sqlalchemy": "sqlalchemy",
     "sync": "sync",

@@ -25,8 +25,8 @@ from codemojex.monitoring.listener import Listener
 from codemojex.net.http_listener import Budget, HttpListener
 from codemojex.testing.game import Game
 from emq import console, metrics, prometheus
-from emq.console import server as console_server
 from emq.console.pages import TABS
+from emq.console.responses import BODY_BYTES
 from tests.support.console_login import login_cookie
 from tests.support.ports import held
 
@@ -157,7 +157,7 @@ async def _console_requests(stack: contextlib.AsyncExitStack, game: Game) -> lis
     get_request = Request(
         "console", urlsplit(url).port, "GET", "/", headers, segments={"queue": queue}, query=_CONSOLE_QUERY
     )
-    post_request = replace(get_request, method="POST", is_form=True, body_bytes=console_server.BODY_BYTES)
+    post_request = replace(get_request, method="POST", is_form=True, body_bytes=BODY_BYTES)
     paths = [
         *("/", "/tasks", "/workers", "/metrics"),
         *(f"/queue/{{queue}}/{tab}" for tab in (*TABS, "job", "task")),

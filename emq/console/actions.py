@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Sequence, Set
+from collections.abc import Sequence
 
 from ..errors import Gone, WrongState
 from ..monitoring.display import format_count, lane_name, text
@@ -66,7 +66,7 @@ async def run_action(queue: Queue, tab: str, request: Request, counted: CountedJ
         case "dead", "remove":
             return await _remove_dead_letters(queue, ids)
         case "pending" | "scheduled", "retry-task" | "remove-task":
-            return await _run_task_action(queue, action, request, counted.recall(request.one("counted")))
+            return await _run_task_action(queue, action, request, counted)
         case "job", _:
             return await _run_job_action(
                 queue, extract_job_id(request.query.get("id", "")), action, request.one("state")
@@ -74,12 +74,12 @@ async def run_action(queue: Queue, tab: str, request: Request, counted: CountedJ
     return Failed("Unknown action.")
 
 
-async def _run_task_action(queue: Queue, action: str, request: Request, counted: Set[str] | None) -> str:
-    if counted is None:
-        return Failed(_OUTDATED_MESSAGE)
+async def _run_task_action(queue: Queue, action: str, request: Request, lists: CountedJobs) -> str:
     task = unquote(request.one("task").encode())
     jobs = await task_jobs.find(queue, task)
     ids = jobs.retrying if action == "retry-task" else jobs.removable(delayed=bool(request.one("delayed")))
+    if (counted := lists.from_field(request.one("counted"), ids)) is None:
+        return Failed(_OUTDATED_MESSAGE)
     ids = [id for id in ids if id in counted]
     label = text(work_name(queue.name, task))
     if action == "retry-task":

@@ -1,7 +1,10 @@
+// Ignores the clicks that the user did not mean.
+//
 // A refresh can put one row's button where another's was. A click that was aimed at the old one must do nothing.
 
 const ACTIONS = "button, label, input[type=checkbox]";
 const REACTION_MS = 1_000;
+const ACTION_MS = 25_000; // after this long, the user may have stopped the page from loading
 
 // Where controls were until a refresh moved or removed them. A place is remembered for as long as a person needs to
 // notice the change, and beyond that while the pointer rests on it.
@@ -44,4 +47,22 @@ document.addEventListener("click", (event) => {
     vacated = [];
     document.getElementById("moved").showPopover();
   }
+});
+
+// A double click must act once. Its second click may reach the page that the first one has loaded.
+document.addEventListener("click", (event) => {
+  if (event.detail > 1 && event.target.closest("button")) event.preventDefault();
+});
+
+// A second submission would replace the first one's result with a report that nothing was left to do.
+let submittedAt = null;
+
+document.addEventListener("submit", (event) => {
+  if (event.target.method !== "post") return;
+  if (submittedAt !== null && Date.now() - submittedAt < ACTION_MS) event.preventDefault();
+  else submittedAt = Date.now();
+});
+
+window.addEventListener("pageshow", () => {
+  submittedAt = null; // the user has come back to this page
 });

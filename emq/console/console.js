@@ -28,8 +28,11 @@ async function fetchMain(url, options) {
   } catch {
     throw new Error("The console does not answer.");
   }
-  if (response.status === 401) throw new Error("Your login has expired. Reload the page to log in.");
   const fresh = page.querySelector("main[data-status]");
+  // An application that mounts the console may redirect to its own login page.
+  if (!fresh && (response.redirected || [401, 403].includes(response.status))) {
+    throw new Error("Your login has expired. Reload the page to log in.");
+  }
   // An outage leaves the old page in place, so that what the user has typed or selected outlasts it.
   if (!fresh || (response.status >= 500 && Number(main.dataset.status) < 500)) {
     const reasons = [...(fresh?.querySelectorAll("h1, .note") ?? [])].map((each) => each.textContent);

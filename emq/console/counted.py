@@ -1,35 +1,49 @@
-"""Remembers which jobs a button has counted, because a form cannot carry thousands of ids."""
+"""Carries the jobs that a button has counted from its page to its action, so that the action changes no other job."""
 
 from __future__ import annotations
 
 import hashlib
 from collections.abc import Sequence
 
-MAX_CHARS = 30_000_000
-"""How much is remembered: about two million ids."""
+MAX_FORM_IDS = 10_000
+"""A form carries this many ids itself, so any process can perform its action. For more, it carries their hash."""
 
-MAX_LISTS = 10_000
+MAX_CHARS = 30_000_000
+"""How much of the longer lists is remembered: about two million ids."""
 
 _MIN_LISTS = 3  # the buttons of one page are remembered whatever their size
+_HASH_PREFIX = "hash-"
 
 
 class CountedJobs:
-    """The lists of ids that the console has shown most recently."""
+    """Converts lists of ids to form fields and back. It remembers the latest lists that are too long for a form."""
 
     def __init__(self) -> None:
         self._lists: dict[str, str] = {}
-        self._chars = 0
 
-    def remember(self, ids: Sequence[str]) -> str:
-        """Store a list, and return its key."""
+    def to_field(self, ids: Sequence[str]) -> str:
+        """Return the value of the form field that stands for these ids."""
         joined = " ".join(ids)
-        key = hashlib.blake2s(joined.encode(), digest_size=12).hexdigest()
-        self._chars += len(joined) - len(self._lists.pop(key, ""))
+        if len(ids) <= MAX_FORM_IDS:
+            return joined
+        key = _hash(joined)
+        self._lists.pop(key, None)
         self._lists[key] = joined
-        while len(self._lists) > (_MIN_LISTS if self._chars > MAX_CHARS else MAX_LISTS):
-            self._chars -= len(self._lists.pop(next(iter(self._lists))))
+        while len(self._lists) > _MIN_LISTS and sum(map(len, self._lists.values())) > MAX_CHARS:
+            del self._lists[next(iter(self._lists))]
         return key
 
-    def recall(self, key: str) -> set[str] | None:
-        """Return the ids that were stored under ``key``, or None if they have been forgotten."""
-        return set(self._lists[key].split()) if key in self._lists else None
+    def from_field(self, field: str, current_ids: Sequence[str]) -> set[str] | None:
+        """Return the ids that a field stands for, or None if they are unknown.
+
+        A long list that another process has counted is known only if it still equals ``current_ids``.
+        """
+        if not field.startswith(_HASH_PREFIX):
+            return set(field.split()) or None
+        if field in self._lists:
+            return set(self._lists[field].split())
+        return set(current_ids) if _hash(" ".join(current_ids)) == field else None
+
+
+def _hash(joined: str) -> str:
+    return _HASH_PREFIX + hashlib.blake2s(joined.encode(), digest_size=12).hexdigest()

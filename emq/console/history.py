@@ -6,7 +6,7 @@ import asyncio
 import itertools
 import time
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..errors import EmqError, NotSent, ServerRefused, reason_of
@@ -25,7 +25,7 @@ _GAP_THRESHOLD_S = 30.0
 
 
 class History:
-    """Samples queues every two seconds.
+    """Samples queues every two seconds while `run` is running, and otherwise when a page needs them.
 
     Args:
         conn: the connector, or None until the server has been reached.
@@ -36,6 +36,8 @@ class History:
         errors_by_queue: the error message for each queue whose jobs cannot be counted.
         error: why no data is available, or empty.
         more: the number of queues that are not sampled because of `MAX_QUEUES`.
+        is_sampling: whether `run` has been started.
+        connect: opens the connector, if that is not left to the owner of this object.
     """
 
     def __init__(self, conn: Connector | None, queues: Sequence[str] = ()) -> None:
@@ -44,7 +46,11 @@ class History:
         self.errors_by_queue: dict[str, str] = {}
         self.error = "" if conn else "not connected yet"
         self.more: int = 0
+        self.is_sampling = False
+        self.connect: Callable[[], Awaitable[Connector]] | None = None
         self._auto_discover = not queues
+        self._next_sample_at = 0.0
+        self._sampling_lock = asyncio.Lock()
         self._next_discovery_at = 0.0
         self._unsampled_names: list[str] = []
         self._unused_names: list[str] = []  # queues that have workers, but have had no job
@@ -53,14 +59,25 @@ class History:
         """Return whether the console is allowed to show and modify the queue ``name``."""
         return self._auto_discover or name in self.samples
 
+    async def ensure_connected(self) -> None:
+        """Open the connector with ``connect``, if there is none yet.
+
+        Raises:
+            EmqError: the server cannot be reached, or refuses the connection.
+        """
+        if self.conn is None and self.connect is not None:
+            self.conn, self.error = await self.connect(), ""
+
     async def queues(self) -> list[Queue]:
         """Return the queues that can be read.
 
         Raises:
             NotSent: the server is unavailable.
         """
-        if not any(self.samples.values()):
-            await self.sample_all()
+        async with self._sampling_lock:  # concurrent requests share one round of samples
+            is_stale = not self.is_sampling and (self.error or time.monotonic() >= self._next_sample_at)
+            if is_stale or not any(self.samples.values()):
+                await self.sample_all()
         if self.conn is None or self.error:
             raise NotSent(self.error)
         names = {*self.samples, *self._unused_names} - self.errors_by_queue.keys()
@@ -87,26 +104,30 @@ class History:
 
     async def run(self) -> None:
         """Take samples until cancelled."""
+        self.is_sampling = True
         while True:
-            started_at = time.monotonic()
             await self.sample_all()
-            # Wait longer if sampling was slow, to limit the load on the server.
-            await asyncio.sleep(max(SAMPLE_INTERVAL_S, 5 * (time.monotonic() - started_at)))
+            await asyncio.sleep(max(SAMPLE_INTERVAL_S, self._next_sample_at - time.monotonic()))
 
     async def sample_all(self) -> None:
         """Sample every queue once."""
         if self.conn is None:
             return
+        started_at = time.monotonic()
         try:
             if self._auto_discover and time.monotonic() >= self._next_discovery_at:
                 await self._discover(self.conn)
             names = [*self.samples]
             for name, snapshot in zip(names, await asyncio.gather(*map(self.sample, names)), strict=True):
                 if snapshot is not None:
+                    if not self.is_sampling:  # no chart shows these samples, so only the latest is kept
+                        self.samples[name].clear()
                     self.samples[name].append(snapshot)
             self.error = ""
         except (EmqError, OSError) as error:
             self.error = reason_of(error)
+        # Wait longer if sampling was slow, to limit the load on the server.
+        self._next_sample_at = time.monotonic() + max(SAMPLE_INTERVAL_S, 5 * (time.monotonic() - started_at))
 
     async def sample(self, name: str) -> Snapshot | None:
         """Sample a queue without recording the result. Return None if its jobs cannot be counted.

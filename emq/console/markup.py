@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import html
 import math
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import TypeAlias
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextvars import ContextVar
+from typing import NamedTuple, TypeAlias
 
 from ..monitoring.display import format_age, format_ago, format_timestamp, printable
 
@@ -21,6 +23,33 @@ Content: TypeAlias = "str | int | Html | Iterable[Content] | None"
 _VOID_ELEMENTS = frozenset(("input", "link", "meta"))
 """Elements that have no content and no closing tag."""
 
+_URL_ATTRIBUTES = frozenset(("action", "href", "src"))
+
+
+class Viewer(NamedTuple):
+    """The percent-encoded path at which a user has reached the console, and whether that user may change anything."""
+
+    prefix: str = ""
+    may_write: bool = True
+
+
+_viewer: ContextVar[Viewer] = ContextVar("viewer", default=Viewer())  # noqa: B039  a tuple is immutable
+
+
+@contextlib.contextmanager
+def viewed_by(viewer: Viewer) -> Iterator[None]:
+    """Build markup for this viewer within the block: links get the prefix, and a reader gets no buttons."""
+    token = _viewer.set(viewer)
+    try:
+        yield
+    finally:
+        _viewer.reset(token)
+
+
+def may_write() -> bool:
+    """Return whether the page that is being built may have controls that change something."""
+    return _viewer.get().may_write
+
 
 def tag(element: str, /, *children: Content, **attributes: str | int | bool | None) -> Html:
     """Build an element. Text is escaped, and control characters are made visible.
@@ -32,6 +61,8 @@ def tag(element: str, /, *children: Content, **attributes: str | int | bool | No
     words = [element]
     for key, value in attributes.items():
         if value is not None and value is not False:
+            if key in _URL_ATTRIBUTES and str(value).startswith("/"):
+                value = f"{_viewer.get().prefix}{value}"
             assignment = "" if value is True else f'="{html.escape(printable(str(value)))}"'
             words.append(key.rstrip("_").replace("_", "-") + assignment)
     start = f"<{' '.join(words)}>"
@@ -83,6 +114,8 @@ def button(label: str, action: str, *, confirm: str = "", key: str = "", **attri
 
     Such buttons need different values of ``key`` if a page has several for one action.
     """
+    if not may_write():
+        return Html()
     submit = tag("button", label, name="do", value=action, **attributes)
     if not confirm:
         return submit
@@ -208,5 +241,7 @@ def row_form(*controls: Content, **fields: str | int) -> Html:
 
     A field that only says how much was counted must be named ``until`` or ``counted``; see patch.js.
     """
+    if not may_write():
+        return Html()
     inputs = [tag("input", type="hidden", name=name, value=value) for name, value in fields.items()]
     return tag("form", inputs, controls, method="post")

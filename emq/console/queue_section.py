@@ -29,6 +29,7 @@ from .markup import Html, join, tag
 from .once import Render, once
 from .paging import ROWS_PER_PAGE, Pager
 from .routing import UNAVAILABLE_HEADING, Answer, Page, Request, not_found, redirect, unavailable_page
+from .trends import read_trends
 
 LIVE_SEARCH_JOBS = STEP_JOBS
 """A refresh does not repeat a search of more jobs than this."""
@@ -41,7 +42,7 @@ async def answer(history: History, counted: CountedJobs, request: Request) -> An
     """Answer a request for the list of queues, a search, or a page or an action of one queue."""
     words = extract_job_id(request.query.get("id", ""))
     if request.path and not history.includes(request.path[0]):
-        return not_found("This console does not serve that queue. Name it when you start the console.")
+        return not_found("This console does not serve that queue. Add it to the console's queues.")
     if not request.path and words:
         return await _search(history, words)
     if not request.path:
@@ -110,7 +111,8 @@ async def _render_tab(
             lanes = await queue.admin._lane_rows(depths, depths, 10)
             tasks = await tasks_of_lanes(queue, [lane.group for lane in lanes])
             status = await Status.read([queue], {name: sample})
-            return pages.queues.overview(name, [*history.samples.get(name, ()), sample], status, lanes, tasks)
+            trends = read_trends(history, status, name, sample)
+            return pages.queues.overview(name, sample, trends, status, lanes, tasks)
         case "pending" | "active" | "scheduled" | "parents" | "dead":
             return await _job_list(counted, queue, tab, request, sample)
         case "lanes" if lane := _chosen_lane(request.query):
@@ -159,7 +161,7 @@ async def _job_list(
     async def actions() -> Html:
         jobs = await task_jobs.find(queue, query["task"])
         return pages.jobs.task_actions(
-            name, query["task"], jobs, await removal_caveats(queue, jobs), counted.remember
+            name, query["task"], jobs, await removal_caveats(queue, jobs), counted.to_field
         )
 
     async def rows() -> Html:

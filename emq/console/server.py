@@ -11,7 +11,6 @@ import logging
 import secrets
 from collections.abc import AsyncIterator, Mapping
 from http import HTTPStatus
-from importlib.resources import files
 from urllib.parse import parse_qsl, unquote, urlencode, urlsplit
 
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
@@ -23,32 +22,29 @@ from ..scripts import read_all
 from ..support.background import cancel_and_wait
 from . import fleet_sections
 from .forms import parse_form
-from .markup import Html, tag
-from .site import Request, Site, frame
-
-BODY_BYTES = 250_000
-"""The maximum size of a form. The longest repeat name takes 200,000 bytes when URL-encoded."""
+from .markup import tag
+from .responses import (
+    BODY_BYTES,
+    CROSS_ORIGIN_MESSAGE,
+    SECURITY_HEADERS,
+    STATIC_FILES,
+    HttpRequest,
+    HttpResponse,
+    html_response,
+    is_same_origin,
+    page_url,
+    parse_query,
+    read_static_files,
+    respond,
+    static_response,
+)
+from .site import Site, frame
 
 MAX_CONNECTIONS = 100
 
 _REQUEST_TIMEOUT_S = 60.0
 _MIN_TOKEN_CHARS = 16
 _COOKIE_MAX_AGE_S = 30 * 86_400
-_STATIC_FILES = {
-    "/console.css": "text/css; charset=utf-8",
-    **dict.fromkeys(("/console.js", "/patch.js", "/clicks.js"), "text/javascript; charset=utf-8"),
-    "/console.svg": "image/svg+xml",
-}
-# Allow only this server's resources: no inline scripts or styles, and no framing.
-_SECURITY_HEADERS = {
-    "Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
-    "connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
-    "Cache-Control": "no-store",
-    "Cross-Origin-Opener-Policy": "same-origin",
-    "Cross-Origin-Resource-Policy": "same-origin",
-    "Referrer-Policy": "same-origin",
-    "X-Content-Type-Options": "nosniff",
-}
 
 log: logging.Logger = logging.getLogger("emq.console")
 
@@ -82,8 +78,9 @@ async def serving(
     generated_token = "" if token else secrets.token_urlsafe(24)
     budget = Budget(MAX_CONNECTIONS, BODY_BYTES)
     read_all()
+    read_static_files()
     handle = _Console(site, token or generated_token, has_open_metrics=not token and is_loopback(host)).handle
-    async with server.serving(handle, host, port, budget, _SECURITY_HEADERS) as bound_port:
+    async with server.serving(handle, host, port, budget, SECURITY_HEADERS) as bound_port:
         sampling_task = asyncio.create_task(site.known.run())
         try:
             url_host = f"[{host}]" if ":" in host else host
@@ -93,10 +90,6 @@ async def serving(
             await cancel_and_wait(sampling_task)
 
 
-def _read_static_files() -> dict[str, bytes]:
-    return {path: (files(__package__) / path[1:]).read_bytes() for path in _STATIC_FILES}
-
-
 class _Console:
     """Authenticates requests, and answers them with the site's pages."""
 
@@ -104,7 +97,6 @@ class _Console:
         self._site = site
         self._has_open_metrics = has_open_metrics
         self._token = token
-        self._static_files = _read_static_files()
         # The cookie holds an HMAC, so it does not reveal the token.
         self._cookie_value = hmac.new(token.encode(), b"emq console", hashlib.sha256).hexdigest()
 
@@ -121,14 +113,13 @@ class _Console:
     async def _answer(self, exchange: Exchange) -> None:
         self._validate_request(exchange)
         url, headers = exchange.url, exchange.headers
-        if url.path in _STATIC_FILES:
-            await exchange.send(200, self._static_files[url.path], {"Content-Type": _STATIC_FILES[url.path]})
+        if url.path in STATIC_FILES:
+            await _send(exchange, static_response(url.path))
             return
         if url.path == "/metrics" and "metrics" not in self._site:
             await self._send_metrics(exchange)
             return
-        query = dict(parse_qsl(url.query))
-        url_token = query.pop("token", "")
+        url_token = dict(parse_qsl(url.query)).get("token", "")
         # A browser exchanges the token for a cookie, which removes it from the address bar. A program that fetches the
         # printed address may keep no cookies, so it gets its page at once.
         is_program = exchange.method == "GET" and "text/html" not in headers.get("accept", "")
@@ -137,13 +128,10 @@ class _Console:
             return
         form = parse_form(await exchange.body()) if exchange.method == "POST" else None
         if (url_token and not is_program) or (form is not None and "token" in form):
-            await exchange.send(303, b"", {"Location": "/"})
+            await exchange.send(303, b"", {"Location": _requested_url(exchange)})
             return
-        path = tuple(unquote(part) for part in url.path.split("/") if part)
-        selected = headers.get("emq-refresh", "").split()
-        await self._respond_with_page(
-            exchange, Request(path, query, form, "emq-refresh" in headers, selected)
-        )
+        http = HttpRequest(unquote(url.path), url.query, headers, form)
+        await _send(exchange, await respond(self._site, http, may_write=True, timeout_s=_REQUEST_TIMEOUT_S))
 
     async def _send_metrics(self, exchange: Exchange) -> None:
         """Answer a Prometheus scrape. It fails while the queue server is unavailable, so that ``up`` is 0."""
@@ -169,23 +157,6 @@ class _Console:
             ) from error
         await answer_scrape(exchange, metrics)
 
-    async def _respond_with_page(self, exchange: Exchange, request: Request) -> None:
-        try:
-            async with asyncio.timeout(_REQUEST_TIMEOUT_S):
-                page = await self._site.answer(request)
-        except TimeoutError as error:
-            message = (
-                f"The request timed out after {_REQUEST_TIMEOUT_S:g} s. Any changes already made were kept."
-            )
-            raise Refusal(HTTPStatus.GATEWAY_TIMEOUT, message) from error
-        if page.status == HTTPStatus.SEE_OTHER:
-            query = urlencode({**request.query, "said": page.body})
-            await exchange.send(303, b"", {"Location": f"{exchange.url.path}?{query}"})
-        elif page.status == HTTPStatus.FOUND:
-            await exchange.send(302, b"", {"Location": page.body})
-        else:
-            await _send_page(exchange, page.status, self._site.document(request, page))
-
     def _validate_request(self, exchange: Exchange) -> None:
         """Reject malformed and cross-site requests.
 
@@ -193,19 +164,18 @@ class _Console:
             Refusal: the request is not allowed.
         """
         headers = exchange.headers
-        host, origin = headers.get("host", ""), headers.get("origin")
         try:
-            urlsplit(f"//{host}")
-            origin_host = urlsplit(origin or "").netloc
+            urlsplit(f"//{headers.get('host', '')}")
+            urlsplit(headers.get("origin", ""))
         except ValueError:
             raise Refusal(HTTPStatus.BAD_REQUEST, "Host and Origin must be valid addresses.") from None
         if exchange.method not in ("GET", "POST"):
             raise Refusal(HTTPStatus.METHOD_NOT_ALLOWED, "Only GET and POST are supported.")
         exchange.body_length()
-        is_cross_origin = origin is not None and origin_host != host
-        is_cross_site = headers.get("sec-fetch-site", "same-origin") != "same-origin"
-        if exchange.method == "POST" and (is_cross_origin or is_cross_site):
-            raise Refusal(HTTPStatus.FORBIDDEN, "Forms can be submitted only from the console's own pages.")
+        # A script sends neither header. It cannot be a forged form, because the login cookie is SameSite.
+        is_from_browser = "origin" in headers or "sec-fetch-site" in headers
+        if exchange.method == "POST" and is_from_browser and not is_same_origin(headers):
+            raise Refusal(HTTPStatus.FORBIDDEN, CROSS_ORIGIN_MESSAGE)
 
     def _is_token(self, text: str) -> bool:
         return hmac.compare_digest(text.encode(), self._token.encode())
@@ -233,7 +203,7 @@ class _Console:
             )
             attributes = f"Path=/; HttpOnly; SameSite=Lax; Max-Age={_COOKIE_MAX_AGE_S}{secure_flag}"
             cookie = f"{self._cookie_name(headers)}={self._cookie_value}; {attributes}"
-            await exchange.send(303, b"", {"Location": "/", "Set-Cookie": cookie})
+            await exchange.send(303, b"", {"Location": _requested_url(exchange), "Set-Cookie": cookie})
             return
         form = tag(
             "form",
@@ -247,18 +217,25 @@ class _Console:
             tag("button", "Open", class_="good"),
             tag("p", "Use the configured token, or open the address printed at startup.", class_="empty"),
             method="post",
-            action="/",
+            action=_requested_url(exchange),
             class_="login",
         )
-        await _send_page(exchange, HTTPStatus.UNAUTHORIZED, frame(f"{self._site.name} console", form))
+        await _send(
+            exchange, html_response(HTTPStatus.UNAUTHORIZED, frame(f"{self._site.name} console", form))
+        )
 
 
 async def _posted_token(exchange: Exchange) -> str:
-    """Return the token from the login form. No other request body is read from an unauthenticated client."""
-    if exchange.method != "POST" or exchange.url.path != "/" or exchange.body_length() > HEADER_BYTES:
+    """Return the token from the login form. No large request body is read from an unauthenticated client."""
+    if exchange.method != "POST" or exchange.body_length() > HEADER_BYTES:
         return ""
     return parse_form(await exchange.body()).get("token", [""])[0]
 
 
-async def _send_page(exchange: Exchange, status: int, page: Html) -> None:
-    await exchange.send(status, page.encode(errors="replace"), {"Content-Type": "text/html; charset=utf-8"})
+def _requested_url(exchange: Exchange) -> str:
+    """Return the address that a request has asked for, without a token."""
+    return page_url(unquote(exchange.url.path), parse_query(exchange.url.query))
+
+
+async def _send(exchange: Exchange, response: HttpResponse) -> None:
+    await exchange.send(response.status, response.body, response.headers)

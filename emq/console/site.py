@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import secrets
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
@@ -22,12 +21,11 @@ from ..queue.connector import Connector
 from . import fleet_sections, queue_section
 from .counted import CountedJobs
 from .history import History
-from .markup import Content, Html, tag
+from .markup import Content, Html, may_write, tag
 from .routing import UNAVAILABLE_HEADING, Answer, Failed, Page, Request, Section, not_found, unavailable_page
 
 __all__ = ["Answer", "Page", "Request", "Section", "Site", "frame"]
 
-_MAX_MESSAGES = 100
 _ACTION_WAIT_S = 5.0  # how long an action waits for a slot migration
 _MOVED_MESSAGE = (
     "The page changed under your pointer, so that click did nothing. Check the row, and click again."
@@ -49,6 +47,8 @@ class Site:
     def __init__(
         self, conn: Connector | None, queues: Sequence[str] | None = None, *, name: str = "emq"
     ) -> None:
+        if isinstance(queues, str):
+            raise MalformedArgument(f"queues must be a list of names, not the string {queues!r:.60}")
         if queues is not None and not queues:
             raise MalformedArgument(
                 "queues must name at least one queue; to give access to all queues, omit it"
@@ -60,7 +60,6 @@ class Site:
             "tasks": Section("tasks", "Tasks", partial(fleet_sections.tasks, self.known)),
             "workers": Section("workers", "Workers", partial(fleet_sections.workers, self.known)),
         }
-        self._messages: dict[str, str] = {}
         self._reserved_paths = {"queue"}
 
     def add(self, *sections: Section) -> None:
@@ -76,30 +75,26 @@ class Site:
     def __contains__(self, path: str) -> bool:
         return path in self._sections
 
-    async def answer(self, request: Request) -> Page:
-        """Return the requested page or an error page.
-
-        After an action, return a redirect (status 303) whose body is the key of the stored result message.
-        """
+    async def answer(self, request: Request) -> Answer:
+        """Return the requested page, an error page, or the message with an action's result."""
         path = request.path or (next(iter(self._sections)),)
         section = self._sections.get(path[0])
         if section is None:
             return not_found("Page not found.")
         try:
             with migration_wait(INSPECTION_WAIT_S if request.form is None else _ACTION_WAIT_S):
-                response = await section.answer(replace(request, path=path[1:]))
+                await self.known.ensure_connected()
+                return await section.answer(replace(request, path=path[1:]))
         except EmqError as error:
-            response = _error_page(error) if request.form is None else _failure(error)
-        return Page("", Html(self._store_message(response)), 303) if isinstance(response, str) else response
+            return _error_page(error) if request.form is None else _failure(error)
 
-    def document(self, request: Request, page: Page) -> Html:
+    def document(self, request: Request, page: Page, message: str = "") -> Html:
         """Build the full HTML document for a page, with the menu and the result message of the last action."""
         current_path = request.path[0] if request.path else next(iter(self._sections))
         menu = [
             tag("a", section.title, href=f"/{path}", aria_current="true" if path == current_path else None)
             for path, section in self._sections.items()
         ]
-        message = self._messages.get(request.query.get("said", ""))
         return frame(
             f"{page.title} · {self.name}",
             tag(
@@ -107,6 +102,7 @@ class Site:
                 tag("a", self.name, tag("small", "console"), href="/", class_="name"),
                 tag("nav", menu, aria_label="Pages"),
                 tag("span", self.known.conn.address if self.known.conn else "", class_="address"),
+                None if may_write() else tag("em", "read-only"),
                 tag("span", "Not live", id="pulse"),
                 class_="top",
             ),
@@ -115,16 +111,8 @@ class Site:
             tag("p", _MOVED_MESSAGE, id="moved", popover=True, role="alert"),
         )
 
-    def _store_message(self, message: str) -> str:
-        """Store a message for the next page and return its key."""
-        while len(self._messages) >= _MAX_MESSAGES:
-            del self._messages[next(iter(self._messages))]
-        key = secrets.token_urlsafe(6)
-        self._messages[key] = message
-        return key
 
-
-def _banner(message: str | None) -> Html | None:
+def _banner(message: str) -> Html | None:
     if isinstance(message, Failed):
         return tag("p", message, class_="said bad", role="alert")
     return tag("p", message, class_="said", role="status") if message else None

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 __all__ = ["EmqBackend", "RunTasksMixin", "TaskResult", "options", "report_progress"]
 
 if TYPE_CHECKING:
+    from . import console as console
     from .backend import EmqBackend
     from .declarations import options
     from .progress import report_progress
@@ -28,6 +29,8 @@ else:
 
     def __getattr__(name: str) -> object:
         # These modules depend on the settings, and pytest loads emq.django.testing before it configures them.
+        if name == "console":
+            return import_module(".console", __name__)
         if name not in _MODULES:
             raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
         return globals().setdefault(name, getattr(import_module(f".{_MODULES[name]}", __name__), name))

@@ -141,7 +141,7 @@ class EmqBackend(_VersionChecked):
         if run_after is not None and timezone.is_naive(run_after):
             run_after = timezone.make_aware(run_after, timezone.get_default_timezone())
         payload = with_trace(with_stamp(call.payload(path), project_stamp()))
-        job_id, producer = mint("JOB"), _producer(self.active_url)
+        job_id, producer = mint("JOB"), producer_for(self.active_url)
         options = SendOptions(id=job_id, at_ms=run_after and to_unix_ms(run_after), lane=call.lane)
         job = Outgoing(task.queue_name, job_id, payload, options)
         if self.outbox is not None:
@@ -210,10 +210,10 @@ class EmqBackend(_VersionChecked):
 
 
 @functools.cache
-def _producer(url: str) -> Producer:
+def producer_for(url: str) -> Producer:
     """Return the process's producer. Django creates a backend for each thread and each ASGI request."""
     return Producer(url)
 
 
 def _queue(url: str, name: str) -> Queue:
-    return queue_of(_producer(url), name)
+    return queue_of(producer_for(url), name)

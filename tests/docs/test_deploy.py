@@ -12,7 +12,8 @@ from typer.main import get_command
 from codemojex.cli.main import app
 from codemojex.config.settings import Settings, read_settings
 from codemojex.monitoring.listener import Listener
-from emq.console.server import _STATIC_FILES, is_loopback
+from emq.console.responses import STATIC_FILES
+from emq.console.server import is_loopback
 from tests.docs.files import DEPLOY, IMAGE, SETTINGS
 
 SERVICES = yaml.safe_load((DEPLOY / "compose.yaml").read_text("utf-8"))["services"]
@@ -75,7 +76,7 @@ def test_probes_use_real_ports_and_paths():
         ports = {each["name"]: each["containerPort"] for each in container["ports"]}
         assert ports == {name: int(number), **public}
         probes = [container[f"{kind}Probe"]["httpGet"] for kind in ("startup", "liveness", "readiness")]
-        assert {probe["path"] for probe in probes} <= (set(_STATIC_FILES) if is_console else routes)
+        assert {probe["path"] for probe in probes} <= (set(STATIC_FILES) if is_console else routes)
         assert {probe["port"] for probe in probes} == {name}
 
 

@@ -28,7 +28,7 @@ ROWS = {
     "codemojex.net.http_server.MAX_URL_BYTES": "URL; the console and emq's metrics treat it as a header",
     "emq.http.budget.MAX_HEADERS": "Headers in a request",
     "emq.http.budget.MAX_CHUNKS": "Chunks in a request body",
-    "emq.console.server.BODY_BYTES": "Console form",
+    "emq.console.responses.BODY_BYTES": "Console form",
     "emq.console.forms.MAX_FIELDS": "Fields in a console form",
     "codemojex.bot.raw_updates.MAX_BYTES": "Webhook body",
     "codemojex.bot.raw_updates.MAX_SYNTAX_BYTES": "JSON in a webhook update, not counting the contents of strings",

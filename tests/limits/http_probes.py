@@ -119,7 +119,7 @@ async def form_fields(case: Case) -> None:
     assert await post_form("a=1&" * case.limit + "a=1") == 413
 
 
-@exceeds("emq.console.server.BODY_BYTES")
+@exceeds("emq.console.responses.BODY_BYTES")
 async def console_body(case: Case) -> None:
     async with console.serving(console.Site(None)) as url:
         assert await flood(url) == 413

@@ -18,6 +18,7 @@ from ..markup import (
     button,
     collapsed,
     join,
+    may_write,
     row_form,
     table,
     tag,
@@ -151,7 +152,9 @@ def dead(
             button("Remove", "remove", confirm="Permanently remove the selected jobs?", class_="bad"),
             _requeue_all(count, now_ms) if count > len(letters) and selection is None else None,
             class_="bar",
-        ),
+        )
+        if may_write()
+        else None,
         tag("ul", [tag("li", _dead_letter_card(name, letter)) for letter in letters], class_="letters"),
         next_page_link(name, "dead", selection, letters),
         method="post",
@@ -174,7 +177,9 @@ def _dead_letter_card(name: str, letter: DeadLetter) -> Html:
         f"{format_count(letter.stalled, 'lease')} expired" if letter.stalled else None,
     ]
     return join(
-        tag("input", type="checkbox", name="id", value=letter.id, aria_label=f"Select {letter.id}"),
+        tag("input", type="checkbox", name="id", value=letter.id, aria_label=f"Select {letter.id}")
+        if may_write()
+        else None,
         tag(
             "div",
             tag("h3", text(letter.reason, ERROR_LENGTH) or "No reason was recorded."),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from itertools import groupby
 from operator import attrgetter
 
@@ -13,10 +13,9 @@ from ...monitoring.findings import Finding, Kind
 from ...monitoring.status import Status
 from ...queue.search import Selection
 from ...queue.views import LaneRow
-from ..history import History, rates, series
+from ..history import History
 from ..markup import (
     Html,
-    Points,
     chart,
     definition_list,
     join,
@@ -24,6 +23,7 @@ from ..markup import (
     table,
     tag,
 )
+from ..trends import Trends, oldest_waiting_ms, read_trends
 from .parts import (
     lane_label,
     list_url,
@@ -49,7 +49,16 @@ def queues(history: History, status: Status) -> Html:
     workers = Counter(name for worker in status.workers if worker.alive for name in worker.queues)
     abandoned = {problem.queue for problem in status.problems if problem.kind is Kind.NO_WORKER}
     cards = [
-        tag("li", _card(name, history.samples[name], workers[name], name in abandoned))
+        tag(
+            "li",
+            _card(
+                name,
+                latest[name],
+                read_trends(history, status, name, latest[name]),
+                workers[name],
+                name in abandoned,
+            ),
+        )
         for name in sorted(
             latest, key=lambda name: (name not in troubled, -latest[name].counts.waiting, name)
         )
@@ -58,9 +67,7 @@ def queues(history: History, status: Status) -> Html:
     for name, reason in sorted(history.errors_by_queue.items()):
         problem = tag("p", f"Cannot count its jobs: {reason}", class_="note")
         cards.append(tag("li", tag("div", tag("h2", name), problem, class_="card")))
-    overflow_note = (
-        f"{history.more:,} more queues are not shown. To see them, start the console with their names."
-    )
+    overflow_note = f"{history.more:,} more queues are not shown. To see them, give the console their names."
     empty_message = "No queues yet. A queue appears here when it gets its first job."
     return join(
         tag("p", status.summary, class_="note calm") if is_well else None,
@@ -92,10 +99,8 @@ def _details_link(notice: Finding) -> Html:
     return tag("a", TABS[tab], href=list_url(notice.queue, tab, selection).rstrip("/"))
 
 
-def _card(name: str, samples: Sequence[Snapshot], worker_count: int, is_abandoned: bool) -> Html:
-    sample = samples[-1]
+def _card(name: str, sample: Snapshot, trends: Trends, worker_count: int, is_abandoned: bool) -> Html:
     counts = sample.counts
-    throughput = [value for _, value in rates(samples, lambda counts: counts.completed) if value is not None]
     return tag(
         "a",
         tag(
@@ -105,12 +110,12 @@ def _card(name: str, samples: Sequence[Snapshot], worker_count: int, is_abandone
             tag("em", "no worker", class_="bad") if is_abandoned else None,
         ),
         tag("p", tag("strong", counts.waiting), " waiting", class_="figure"),
-        sparkline(series(samples, lambda sample: sample.counts.waiting)),
+        sparkline(trends.waiting),
         tag(
             "p",
             tag("span", format_count(worker_count, "worker")) if worker_count else None,
             tag("span", counts.active, " active"),
-            tag("span", f"{throughput[-1] if throughput else 0:,.3g} completed/s"),
+            tag("span", f"{trends.throughput} completed {trends.period}"),
             tag("span", counts.dead, " dead", class_="bad") if counts.dead else None,
         ),
         href=f"/queue/{name}",
@@ -155,26 +160,24 @@ def head(name: str, tab: str, sample: Snapshot) -> Html:
 
 
 def overview(
-    name: str, samples: Sequence[Snapshot], status: Status, lanes: Sequence[LaneRow], tasks: Mapping[str, str]
+    name: str,
+    sample: Snapshot,
+    trends: Trends,
+    status: Status,
+    lanes: Sequence[LaneRow],
+    tasks: Mapping[str, str],
 ) -> Html:
     """Render a queue's problems, charts and job counts."""
-    sample = samples[-1]
     counts, ages = sample.counts, sample.ages
-    completion_rates = rates(samples, lambda counts: counts.completed)
-    failure_rates = rates(samples, lambda counts: counts.failed)
-    oldest_waiting_ms = max(ages.pending or 0, ages.in_lanes or 0)
+    oldest = format_age(oldest_waiting_ms(sample))
     charts = [
-        chart("Waiting", f"{counts.waiting:,}", [series(samples, lambda sample: sample.counts.waiting)]),
+        chart("Waiting", f"{counts.waiting:,}", [trends.waiting]),
+        chart("Oldest waiting job", oldest, [trends.oldest_s], _format_seconds) if trends.oldest_s else None,
         chart(
-            "Oldest waiting job",
-            format_age(oldest_waiting_ms),
-            [series(samples, _oldest_waiting_s)],
-            _format_seconds,
-        ),
-        chart(
-            "Completed per second",
-            _format_latest(completion_rates, "{:,.3g}".format),
-            [completion_rates, failure_rates],
+            f"Completed {trends.period}",
+            trends.throughput,
+            [trends.completed, trends.failed],
+            trends.scale.format,
             tooltip="Red: permanent failures.",
         ),
     ]
@@ -207,12 +210,3 @@ def overview(
 
 def _format_seconds(seconds: float) -> str:
     return f"{seconds:,.0f} s" if 100 <= seconds <= 1_000 else format_age(round(seconds * 1_000))
-
-
-def _oldest_waiting_s(sample: Snapshot) -> float:
-    return max(sample.ages.pending or 0, sample.ages.in_lanes or 0) / 1_000
-
-
-def _format_latest(line: Points, format_value: Callable[[float], str]) -> str:
-    value = line[-1][1] if line else None
-    return "-" if value is None else format_value(value)

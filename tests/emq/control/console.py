@@ -38,11 +38,11 @@ async def press(
     """Submit an action and return the message that the console shows, as a `Failed` if it is shown as a failure."""
     filled = {name: [value] if isinstance(value, str) else value for name, value in form.items()}
     path_, query = tuple(path.split("/")), query or {}
-    page = await site.answer(Request(path_, query, {"do": [do], **filled}))
-    assert page.status == 303
-    shown = site.document(Request(path_, {"said": page.body}), Page("", Html()))
-    ((role, message),) = re.findall(r'class="said[^"]*" role="(\w+)">(.*?)</p>', shown)
-    return Failed(message) if role == "alert" else message
+    message = await site.answer(Request(path_, query, {"do": [do], **filled}))
+    assert isinstance(message, str)
+    shown = site.document(Request(path_), Page("", Html()), message)
+    ((role, markup),) = re.findall(r'class="said[^"]*" role="(\w+)">(.*?)</p>', shown)
+    return Failed(markup) if role == "alert" else markup
 
 
 def ask(address: str, method: str = "GET", path: str = "/", body: str = "", **headers: str) -> HTTPResponse:

@@ -98,8 +98,8 @@ with emq.sync.Producer({valkey_url!r}) as producer:
 print(emq.__file__.startswith({archive!r}), emq.scripts.script.cache_info().currsize)
 emq.scripts.read_all()
 print(emq.scripts.script.cache_info().currsize)
-from emq.console.server import _read_static_files
-print(*sorted(_read_static_files()))
+from emq.console.responses import read_static_files
+print(*sorted(read_static_files()))
 """
     output = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, cwd=tmp_path)
 

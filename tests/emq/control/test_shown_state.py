@@ -56,13 +56,34 @@ async def test_removing_a_tasks_jobs_spares_an_older_one_that_was_requeued_meanw
     assert await jobs.admin.states([dead, started, waiting]) == ["pending", "active", "cancelled"]
 
 
-def test_the_oldest_counted_jobs_are_forgotten_first(monkeypatch):
+def test_the_oldest_long_lists_are_forgotten_first(monkeypatch):
+    monkeypatch.setattr(counted, "MAX_FORM_IDS", 0)
     monkeypatch.setattr(counted, "MAX_CHARS", 4)
     lists = counted.CountedJobs()
 
-    keys = {id: lists.remember([id]) for id in "abcdae"}
+    keys = {id: lists.to_field([id]) for id in "abcdae"}
 
-    assert [id for id, key in keys.items() if lists.recall(key) == {id}] == ["a", "c", "d", "e"]
+    assert [id for id, key in keys.items() if lists.from_field(key, []) == {id}] == ["a", "c", "d", "e"]
+
+
+@pytest.mark.parametrize(
+    ("form_ids", "removed"), [(2, 1), (1, 0)], ids=["ids in the form", "a hash in the form"]
+)
+async def test_another_process_removes_only_jobs_that_the_page_counted(jobs, monkeypatch, form_ids, removed):
+    monkeypatch.setattr(counted, "MAX_FORM_IDS", form_ids)
+    first, second = (console.Site(jobs.conn, [jobs.name]) for _ in range(2))
+    path, (started, waiting, later) = f"queue/{jobs.name}/pending", emq.mint_many("JOB", 3)
+    await jobs.enqueue_many([(started, call("mail")), (waiting, call("mail"))])
+    shown = dict(forms(await get(first, path, task="mail")))["Remove 2"]
+    await jobs.claim()
+    await jobs.enqueue(later, call("mail"))
+
+    assert isinstance(await press(second, path, "remove-task", **shown), Failed)
+    assert (await jobs.admin.counts()).pending == 2 - removed
+
+    await jobs.enqueue(emq.mint("JOB"), call("mail"))
+    shown = dict(forms(await get(first, path, task="mail")))[f"Remove {3 - removed}"]
+    assert await press(second, path, "remove-task", **shown) == f"Removed {3 - removed} jobs of mail."
 
 
 async def test_one_search_finds_a_job_in_any_queue_and_shows_when_it_is_due(jobs, monkeypatch):

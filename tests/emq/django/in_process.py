@@ -43,7 +43,7 @@ def django_project(
         TIME_ZONE="UTC",
     )
     from emq.django.atomic_blocks import AtomicGuard
-    from emq.django.backend import _producer
+    from emq.django.backend import producer_for
     from emq.django.framework import task_backends
 
     try:
@@ -56,8 +56,8 @@ def django_project(
         for thread in threading.enumerate():  # a stopped relay closes its connection in the background
             if thread.name.startswith("emq-outbox"):
                 thread.join(60)
-        _producer(queue_url).close()
-        _producer.cache_clear()
+        producer_for(queue_url).close()
+        producer_for.cache_clear()
         for registry in (connections, task_backends):
             vars(registry).clear()
             registry.__init__()

@@ -1,0 +1,1 @@
+"""The console inside a web application, behind that application's own login."""
