@@ -8,6 +8,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, ParamSpec
 
 from .backoff import until_reached
+from .connection.link import Link
 from .connection.native import NativeSupport, Wire
 from .connection.transport import REMEMBER_MS, log
 from .connection.urls import parse_url
@@ -120,7 +121,7 @@ async def connect(
         open_connection, f"the queue server at {parse_url(url).display_url}", log, as_seconds(within_s)
     )
     try:
-        await conn._keep_node_leased()
+        await conn.link.keep_node_leased()
     except BaseException:
         await conn.close()
         raise
@@ -139,13 +140,11 @@ async def open_connector(
 
     topology = await discover(endpoint)
     executors = NativeSupport(topology, wire)
-    conn = Connector(
-        url, topology, executors, endpoint.socket_timeout_s, endpoint.max_connections, remember_ms
-    )
+    conn = Connector(url, Link(endpoint, topology), executors, remember_ms)
     try:
         await executors.check_required()
         if check_eviction:
-            await conn._eviction.read()
+            await conn.link.eviction.read()
     except BaseException:
         await conn.close()
         raise

@@ -10,6 +10,7 @@ See "Slot migration" in docs/contributing/emq/keys.md.
 from __future__ import annotations
 
 import binascii
+import functools
 import re
 
 from .errors import MalformedQueue
@@ -154,3 +155,9 @@ def slot(key: str | bytes) -> int:
         if end > start + 1:
             raw = raw[start + 1 : end]
     return binascii.crc_hqx(raw, 0) % 16384
+
+
+@functools.lru_cache(maxsize=1_000)
+def keys_of(queue: str) -> Keyspace:
+    """Return the keyspace of a queue whose name is valid. This is for paths on which creating one would be too slow."""
+    return Keyspace(queue)

@@ -10,7 +10,8 @@ from ..durations import Duration, optional_ms, to_ms
 from ..errors import MalformedArgument
 from ..queue.cron import require_cron
 from ..queue.deaths import Mark
-from ..queue.declarations import Declaration, Limit, Rate, Schedule, limited_lane
+from ..queue.declarations import Declaration, Limit, Rate, Schedule
+from ..queue.lane_names import limited_lane
 from ..queue.priorities import APP_RANKS, priority_lane
 from ..queue.validation import require_bool
 from ..support.digits import short_repr

@@ -7,6 +7,7 @@ import time
 from collections import Counter
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from datetime import UTC, datetime
+from functools import partial
 from typing import Annotated
 
 import typer
@@ -24,7 +25,9 @@ from ..queue.declarations import tasks_of_lanes
 from ..queue.flow_children import dead_children
 from ..queue.lane_names import lane_id
 from ..queue.lanes import Lanes
-from ..queue.search import Search, Selection, extract_job_id
+from ..queue.removal import cancel_job, remove_job
+from ..queue.search import Search, extract_job_id
+from ..queue.selection import Selection
 from ..queue.views import State
 from ..results import Refused, Requeued
 from .shell import (
@@ -143,7 +146,7 @@ def remove(
     )
 
     async def delete(conn: Connector) -> list[str]:
-        return await _apply_to_jobs(ids, shown, Admin(conn, queue)._remove, "removed", as_json)
+        return await _apply_to_jobs(ids, shown, partial(remove_job, conn, queue), "removed", as_json)
 
     _raise_if_failed(on(url, delete, queue))
 
@@ -215,7 +218,7 @@ def cancel(
     shown = _confirm_states(queue, ids, url, yes, f"Cancel {format_count(len(ids), 'job')} in {queue}?")
 
     async def cancel_jobs(conn: Connector) -> list[str]:
-        return await _apply_to_jobs(ids, shown, conn.queue(queue)._cancel, "cancelled", as_json)
+        return await _apply_to_jobs(ids, shown, partial(cancel_job, conn.queue(queue)), "cancelled", as_json)
 
     _raise_if_failed(on(url, cancel_jobs, queue))
 

@@ -30,7 +30,7 @@ from ..queue import lane_names
 from ..queue.batches import Progress
 from ..queue.connector import Connector
 from ..queue.lane_lookup import is_in_use
-from ..queue.search import Selection
+from ..queue.selection import Selection
 from ..support.escaping import SafeFormatter, printable
 from ..support.output import is_stdout_utf8
 from .log_stream import SharedStreamHandler
@@ -138,7 +138,7 @@ async def warn_of_unknown(conn: Connector, queues: Sequence[str]) -> None:
 
 async def warn_of_unused_lane(conn: Connector, queue: str, lane: str) -> None:
     """Warn if a lane has no job or setting, because its name may be mistyped."""
-    if not await is_in_use(conn.queue(queue), lane_names.lane_id(lane)):
+    if not await is_in_use(conn, queue, lane_names.lane_id(lane)):
         echo(f"emq: warning: lane {lane_name(lane)} {UNUSED_LANE_NOTE}: {program()} lanes {queue}", err=True)
 
 

@@ -180,3 +180,15 @@ def pairs(reply: Reply) -> dict[str, bytes]:
     """Convert a RESP2 or RESP3 hash reply to a dict."""
     fields = reply.items() if isinstance(reply, Mapping) else zip(reply[::2], reply[1::2], strict=True)
     return {name.decode(errors="replace"): value for name, value in fields}
+
+
+# A sorted set's score is a double, which can represent every integer up to this one exactly.
+_MAX_SCORE = 2**53
+
+
+def parse_scores(reply: list[Reply]) -> dict[bytes, int]:
+    """Convert a RESP2 or RESP3 ``WITHSCORES`` reply to a dict that maps each member to its score."""
+    is_flat = not reply or not isinstance(reply[0], list)
+    score_pairs = zip(reply[::2], reply[1::2], strict=True) if is_flat else reply
+    # The score is clamped, because another client may have stored an infinite one, which int() cannot convert.
+    return {id: int(max(-_MAX_SCORE, min(float(score), _MAX_SCORE))) for id, score in score_pairs}

@@ -7,34 +7,26 @@ and threads.
 from __future__ import annotations
 
 import asyncio
-import functools
 import logging
 import math
-from collections.abc import AsyncIterator, Callable, Sequence
+from collections.abc import AsyncIterator, Sequence
 from types import TracebackType
-from typing import TYPE_CHECKING, Self, cast
+from typing import Self, cast
 
 from ..durations import Duration, as_seconds
 from ..errors import Closed, EmptyPipeline
 from ..keys import slot
 from ..scripts import Script, only_reads
 from .delivery import Delivery
-from .eviction import EvictionGuard
 from .frames import Frames, LazySequence, large_indexes
 from .large import SplitDelivery
-from .lingering import Lingering
+from .link import Link, load_command
 from .migration import longest_wait_s
 from .native import Executor, NativeSupport, Wire, is_missing, on_each_primary, resend_missing_calls
-from .nodes import NodeKeeper
-from .pool import CLOSED_MESSAGE, Pool
+from .pool import CLOSED_MESSAGE
 from .resp import Call, Reply, Word, checked, is_error, pack, pack_items, pack_script
 from .subscription import Subscription, subscribe
 from .urls import parse_url
-
-if TYPE_CHECKING:
-    from .server import Server
-    from .stream import Stream
-    from .topology import Topology
 
 _BLOCK_MARGIN_S = 5.0
 
@@ -64,35 +56,28 @@ class Transport:
 
     Args:
         url: the server URL, including any credentials.
-        topology: finds the server for each slot.
+        link: the connections to that server. It is for emq's own use.
         executors: chooses between scripts and native commands.
-        timeout_s: a request fails if no data arrives for this many seconds.
-        limit: the maximum number of connections in use; see `Pool`.
         remember_ms: as for :func:`emq.connect`.
     """
 
     def __init__(
         self,
         url: str,
-        topology: Topology,
+        link: Link,
         executors: NativeSupport,
-        timeout_s: float,
-        limit: int,
         remember_ms: int = REMEMBER_MS,
     ) -> None:
         self.url = url
         self.remember_ms = remember_ms
-        self._topology = topology
+        self.link = link
+        self._topology = link.topology
         self._executors = executors
-        self._timeout_s = timeout_s
         endpoint = parse_url(url)
-        self._database: int = endpoint.options.get("db", 0)
+        self._timeout_s = endpoint.socket_timeout_s
         self._migration_timeout_s = endpoint.migration_timeout_s
         self._loop = asyncio.get_running_loop()
-        self._pool = Pool(limit)
-        self._eviction = EvictionGuard(topology)
-        self._lingering = Lingering()
-        self._node: NodeKeeper | None = None
+        self._pool = link.pool
         self._closed = False
 
     def __repr__(self) -> str:
@@ -325,25 +310,11 @@ class Transport:
         self._check_usable()
         return await subscribe(self._topology, channel, self._timeout_s)
 
-    async def _keep_node_leased(self) -> None:
-        """Keep this process's node id leased until :meth:`close`."""
-        if self._node is None:
-            self._node = NodeKeeper(self._run_unlimited)
-            await self._node.keep()
-
     async def close(self) -> None:
         """Close all connections. Calls in flight fail, and later calls raise :class:`Closed`."""
         self._check_loop()
         self._closed = True
-        self._pool.close()
-        node, self._node = self._node, None
-        try:
-            await self._lingering.close()
-            await self._eviction.close()
-            if node is not None:
-                await node.release()
-        finally:
-            await self._topology.close()
+        await self.link.close()
 
     async def __aenter__(self) -> Self:
         return self
@@ -353,36 +324,11 @@ class Transport:
     ) -> None:
         await self.close()
 
-    async def _run_unlimited(self, script: Script, keys: Sequence[str], args: Sequence[Word]) -> Reply:
-        """Like :meth:`run`, but ignore the connection limit and work while the connector is closing."""
-        frames = [pack_script(script.sha, keys, args)]
-        delivery = Delivery(self._topology, slot(keys[0]), frames, _load_command(script), self._timeout_s)
-        (reply,) = await delivery.run()
-        return checked(reply)
-
-    async def _require_no_eviction(self) -> None:
-        """Raise ``NotSent`` if the server may delete jobs; see `EvictionGuard.check`."""
-        await self._eviction.check()
-
     async def _ensure_connected(self, key: str) -> None:
         """Open a connection to the server of ``key``, unless one is open."""
         self._check_usable()
         delivery = Delivery(self._topology, slot(key), (), None, self._timeout_s, pool=self._pool, share=True)
         await delivery.connect()
-
-    async def _lend_stream(self, key: str) -> tuple[Server, Stream, Callable[[], None]] | None:
-        """Lend an idle connection to the server of ``key``, for use without the event loop.
-
-        Return the server, the connection and a function that ends the loan, or ``None`` if no connection can be
-        spared. The connection counts against the connection limit until that function is called.
-        """
-        server = await self._topology.server(slot(key))
-        if not await self._pool.reserve():
-            return None
-        if (stream := await server.detach_idle()) is None:
-            self._pool.release()
-            return None
-        return server, stream, self._pool.release
 
     def _delivery(
         self,
@@ -396,7 +342,7 @@ class Transport:
         if not frames:
             raise EmptyPipeline("there is nothing to send")
         self._check_usable()
-        load = _load_command(script) if script else None
+        load = load_command(script) if script else None
         # The claim script leases jobs to a worker. If its reply is lost, no worker can run those jobs until their
         # leases expire. A claim therefore gets a connection to itself: on a shared one, another request's failure could
         # close the connection before the reply arrives.
@@ -427,12 +373,6 @@ class Transport:
                 "this connector belongs to another event loop: call emq.connect on this one. "
                 "Each asyncio.run creates a new loop, and by default so does each pytest-asyncio test"
             )
-
-
-@functools.cache
-def _load_command(script: Script) -> bytes:
-    """Return the encoded SCRIPT LOAD command for ``script``. It is cached because any call may need it."""
-    return pack(("SCRIPT", "LOAD", script.text))
 
 
 def _first_key_slot(commands: Sequence[Sequence[Word]]) -> int:

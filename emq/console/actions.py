@@ -12,7 +12,9 @@ from ..monitoring.work_names import work_name
 from ..queue import task_jobs
 from ..queue.flow_children import dead_children
 from ..queue.queue import Queue
-from ..queue.search import Search, Selection, extract_job_id
+from ..queue.removal import cancel_job, remove_job
+from ..queue.search import Search, extract_job_id
+from ..queue.selection import Selection
 from ..queue.views import State
 from ..results import Requeued
 from ..support.digits import read_number
@@ -104,10 +106,10 @@ async def _run_job_action(queue: Queue, id: str, action: str, shown_state: str) 
         case "remove" | "cancel" if shown_state not in list(State):
             return Failed(_OUTDATED_MESSAGE)
         case "remove":
-            await queue.admin._remove(id, expected=shown_state)
+            await remove_job(queue.conn, queue.name, id, expected=shown_state)
             return "Removed the job."
         case "cancel":
-            await queue._cancel(id, expected=shown_state)
+            await cancel_job(queue, id, expected=shown_state)
             return (
                 f"Cancelled the job. {CANCELLED_RUN_NOTE}"
                 if shown_state == State.ACTIVE

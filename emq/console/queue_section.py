@@ -16,10 +16,13 @@ from ..monitoring.previews import PAGE_LOG_BYTES, Previews
 from ..monitoring.status import Status
 from ..queue import task_jobs
 from ..queue.declarations import tasks_of_lanes
+from ..queue.labels import STEP_JOBS
 from ..queue.lane_lookup import is_in_use
 from ..queue.lane_names import parse_lane
+from ..queue.lane_report import LaneReport
 from ..queue.queue import Queue
-from ..queue.search import STEP_JOBS, ListedState, Search, Selection, extract_job_id, locate, read_due_ms
+from ..queue.search import ListedState, Search, extract_job_id, locate, read_due_ms
+from ..queue.selection import Selection
 from ..queue.views import State
 from . import pages
 from .actions import run_action
@@ -108,7 +111,7 @@ async def _render_tab(
     match tab:
         case "":
             depths = await queue.lanes.depths() if sample.counts.in_lanes else {}
-            lanes = await queue.admin._lane_rows(depths, depths, 10)
+            lanes = await LaneReport(queue.conn, name).rows(depths, depths, 10)
             tasks = await tasks_of_lanes(queue, [lane.group for lane in lanes])
             status = await Status.read([queue], {name: sample})
             trends = read_trends(history, status, name, sample)
@@ -116,9 +119,9 @@ async def _render_tab(
         case "pending" | "active" | "scheduled" | "parents" | "dead":
             return await _job_list(counted, queue, tab, request, sample)
         case "lanes" if lane := _chosen_lane(request.query):
-            row = await queue.admin._lane_row(lane)
+            row = await LaneReport(queue.conn, name).row(lane)
             tasks = await tasks_of_lanes(queue, [row.group])
-            return pages.scheduling.lane(name, lane, row, tasks, await is_in_use(queue, row.group))
+            return pages.scheduling.lane(name, lane, row, tasks, await is_in_use(queue.conn, name, row.group))
         case "lanes":
             lanes = await queue.admin.browse_lanes(ROWS_PER_PAGE + 1, offset=pager.offset)
             tasks = await tasks_of_lanes(queue, [row.group for row in lanes])

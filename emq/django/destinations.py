@@ -37,7 +37,7 @@ class ToServer:
 
     def check(self, task: TaskJob) -> None:
         """Raise if a later send is already known to fail. This makes no request, once the producer has connected."""
-        queue_of(self.producer, task.job.queue)._enqueue(lambda queue: queue.conn._require_no_eviction())
+        queue_of(self.producer, task.job.queue)._enqueue(lambda queue: queue.conn.link.require_no_eviction())
 
     def send(self, task: TaskJob) -> None:
         """Send one task."""

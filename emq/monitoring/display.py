@@ -7,11 +7,10 @@ from datetime import UTC, datetime
 
 from ..ids import group_number, is_valid
 from ..queue.calls import split_call
-from ..queue.declarations import TASK_LANES
-from ..queue.lane_names import read_name, resolve, spell_lane
+from ..queue.labels import NO_TASK
+from ..queue.lane_names import TASK_LANES, read_name, resolve, spell_lane
 from ..queue.priorities import APP_RANKS, DJANGO_RANKS, MAX_PRIORITY
 from ..queue.repeats import Repeat
-from ..queue.search import NO_TASK
 from ..queue.views import Rate
 from ..support.escaping import printable as printable
 from .journal import Run, WorkerRow

@@ -9,10 +9,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
-from ..connection.resp import ServerError, checked
+from ..connection.resp import ServerError, checked, parse_scores
 from ..errors import ServerRefused
 from ..keys import Keyspace, wake_key
-from ..queue.admin import parse_scores
+from ..queue.census import Census
 from ..queue.lane_index import LaneIndex
 from ..queue.queue import Queue
 from ..queue.search import Search
@@ -201,9 +201,10 @@ async def take_snapshot(queue: Queue, *, is_exact: bool = True) -> Snapshot:
     An exact count takes a command for each lane. Otherwise, the jobs of very many lanes are estimated.
     """
     admin, lanes, k = queue.admin, queue.lanes, Keyspace(queue.name)
-    counts = await (admin.counts() if is_exact else admin._count_at_once())
+    census = Census(queue.conn, queue.name)
+    counts = await (admin.counts() if is_exact else census.counts())
     is_estimate = counts.in_lanes < 0
-    ages = await (admin._ages(ESTIMATE_LANES) if is_estimate else admin.ages())
+    ages = await (census.ages(ESTIMATE_LANES) if is_estimate else census.ages())
     controls = await admin.steering()
     if is_estimate:
         index = LaneIndex(queue.conn, k)

@@ -18,9 +18,8 @@ from itertools import accumulate
 from typing import Any, NamedTuple
 
 from ..connection.native import scan
-from ..connection.resp import ServerError, checked, pairs
+from ..connection.resp import ServerError, checked, pairs, parse_scores
 from ..keys import Keyspace, queue_name_from_key
-from ..queue.admin import parse_scores
 from ..queue.connector import Connector
 from ..queue.declarations import Entry
 from ..queue.queue import Queue
@@ -167,7 +166,7 @@ async def write_heartbeat(
 
 async def watched_queues(conn: Connector) -> set[str]:
     """Scan for the queues that have a journal or an outbox's wake token. `Connector.queues` may omit those."""
-    pages = scan(conn._topology, "*}:[jo][ou][ut][rb]*")  # "journal" or "outbox", to save a second scan
+    pages = scan(conn.link.topology, "*}:[jo][ou][ut][rb]*")  # "journal" or "outbox", to save a second scan
     return {name async for keys in pages for key in keys if (name := queue_name_from_key(key, wakes=True))}
 
 

@@ -22,7 +22,7 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from itertools import count, pairwise, takewhile
 from typing import NamedTuple
 
-from ..queue.search import NO_TASK
+from ..queue.labels import NO_TASK
 from . import thresholds as t
 from .display import (
     SILENT_WORKER_ADVICE,

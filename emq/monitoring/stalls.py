@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from ..connection.resp import checked
+from ..connection.resp import checked, parse_scores
 from ..ids import is_valid, parse
 from ..keys import Keyspace
-from ..queue.admin import SAMPLE_SIZE, parse_scores
+from ..queue.census import SAMPLE_SIZE
 from ..queue.flow_signals import Signal
 from ..queue.lane_index import LaneIndex
 from ..queue.queue import Queue

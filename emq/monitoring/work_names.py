@@ -9,7 +9,7 @@ import contextlib
 from collections.abc import Iterator, Mapping
 from contextvars import ContextVar
 
-from ..queue.search import NO_TASK
+from ..queue.labels import NO_TASK
 
 _names: ContextVar[Mapping[str, str]] = ContextVar("work_names")
 

@@ -138,7 +138,7 @@ class OutboxRelay:
             while await self._send():
                 pass
         except (NotSent, Uncertain, ServerRefused) as error:
-            if self.conn._eviction.refusal() is None:
+            if self.conn.link.eviction.refusal() is None:
                 return False
             # Unlike an outage, this does not pass by itself. The rows stay in the table, and the worker may exit.
             await self._report(error)
@@ -179,7 +179,7 @@ class OutboxRelay:
     async def _send(self) -> bool:
         """Handle one batch of due rows, and return whether there were any."""
         self._woken.clear()
-        await self.conn._require_no_eviction()
+        await self.conn.link.require_no_eviction()
         async with self._sending, self._database.session() as connection:
             # A test keeps no row, because a real relay on the same table would take its job for lost and send it.
             keeps_rows = self._keeps_rows and not self.store._first_due_ms()

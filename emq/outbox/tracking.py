@@ -10,10 +10,14 @@ from typing import NamedTuple, TypeVar, cast
 
 from .. import sync
 from ..errors import Cancelled, Gone, NotSent, Uncertain
+from ..keys import Keyspace
 from ..queue.dead_letter_log import HEAD_BYTES, task_name
 from ..queue.job_lookup import NotInQueue, find_queue
 from ..queue.queue import Queue
+from ..queue.removal import cancel_job
+from ..queue.result_waiter import ResultWaiter, wait_for_result
 from ..queue.running_job import require_other_queue
+from ..queue.states import read_states
 from ..queue.views import State
 from ..support.clock import now
 from .receipts import Receipts, is_lost
@@ -80,7 +84,9 @@ class Tracker:
         """Return the job's latest progress, if it has any."""
         try:
             return await self._in_any_queue(
-                lambda: self._call(lambda queue: queue._results.progress(self._id, self._task))
+                lambda: self._call(
+                    lambda queue: ResultWaiter(queue.conn, queue.name).progress(self._id, self._task)
+                )
             )
         except Gone:
             return None
@@ -124,7 +130,7 @@ class Tracker:
 
     async def _status(self) -> State:
         async def read(queue: Queue) -> State:
-            return (await queue.admin._states([self._id], self._task))[0]
+            return (await read_states(queue.conn, Keyspace(queue.name), [self._id], self._task))[0]
 
         try:
             state = await self._call(read)
@@ -141,7 +147,7 @@ class Tracker:
     async def _result(self, limit: _TimeLimit) -> bytes:
         async def wait(queue: Queue) -> bytes:
             try:
-                return await queue._result(self._id, self._task, limit.left_s())
+                return await wait_for_result(queue, self._id, self._task, limit.left_s())
             except TimeoutError:
                 raise TimeoutError(
                     f"job {self._id} of queue {queue.name} did not finish within {limit.within_s} s"
@@ -170,7 +176,7 @@ class Tracker:
 
     async def _cancel(self) -> None:
         if self._store is None:
-            await self._call(lambda queue: queue._cancel(self._id, self._task))
+            await self._call(lambda queue: cancel_job(queue, self._id, self._task))
             return
         row = await self._find()
 
@@ -180,7 +186,7 @@ class Tracker:
             # send arrives afterwards, the queue ignores it as a duplicate.
             if row is not None and (row.sent_ms is None or await is_lost(queue.conn, row)):
                 await queue.enqueue_in(self._id, row.payload or "", delay_ms=_PLACEHOLDER_DELAY_MS)
-            await queue._cancel(self._id, self._task)
+            await cancel_job(queue, self._id, self._task)
 
         def delete(table: Table) -> list[Row]:
             rows = [row for row in table.heads("job_id", [self._id]) if row.queue == self._queue.name]

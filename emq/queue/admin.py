@@ -3,45 +3,40 @@
 from __future__ import annotations
 
 import asyncio
-import heapq
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Literal
 
-from ..connection.resp import Reply, checked, pairs
+from ..connection.resp import Reply, checked, pairs, parse_scores
+from ..connection.transport import Transport
 from ..durations import Duration, Milliseconds, as_ms, as_seconds
 from ..errors import Gone, MalformedArgument
-from ..ids import gate, is_valid, parse
+from ..ids import gate, is_valid
 from ..keys import Keyspace
 from ..limits import note
 from ..results import Counts
 from ..scripts import script
 from ..support.digits import short_repr
 from .batches import Progress
+from .census import Census
 from .events import Events
 from .flow_signals import deliver_signals
-from .lane_index import LANES_SLICE, LaneIndex
-from .lane_names import resolve
-from .lanes import Lanes, drain, set_rate
+from .lane_index import LaneIndex
+from .lane_report import LaneReport
+from .lanes import drain, set_rate
+from .removal import remove_job
 from .repair import Orphan, repair_lanes, repair_orphans
-from .tokens import about
+from .states import read_states
+from .tokens import require_row
 from .validation import encode_payload, require_non_negative, require_positive
 from .views import JOB_ROW_FIELDS, Ages, JobRow, LaneRow, Rate, State, Throughput, job_row, rate_of
-
-if TYPE_CHECKING:
-    from .connector import Connector
 
 LOG_LINE_LIMIT = 1_000
 """The default number of lines kept in a job's log."""
 
 MAX_PAGE_SIZE = 1_000
 
-SAMPLE_SIZE = 1_000
-"""The maximum number of lanes, active jobs or scheduled jobs that one call examines."""
-
-# A sorted set's score is a double, which can represent every integer up to this one exactly.
-_MAX_SCORE = 2**53
 # Each step of `obliterate` scans this many keys.
 _SCAN_COUNT = 1_000
 
@@ -57,9 +52,10 @@ class Admin:
         queue: the queue's name, 1 to 128 characters from ``A-Za-z0-9._-``. The name ``emq`` is reserved.
     """
 
-    def __init__(self, conn: Connector, queue: str) -> None:
+    def __init__(self, conn: Transport, queue: str) -> None:
         self._conn = conn
         self._keys = Keyspace(queue)
+        self._census = Census(conn, queue)
         self._events = Events(conn, queue)
         self._index = LaneIndex(conn, self._keys)
 
@@ -115,55 +111,14 @@ class Admin:
 
         Source: lua/counts.lua
         """
-        counts = await self._count_at_once()
+        counts = await self._census.counts()
         if counts.in_lanes < 0:
-            return replace(counts, in_lanes=sum((await self._lanes.depths()).values()))
+            return replace(counts, in_lanes=sum((await self._index.depths()).values()))
         return counts
-
-    async def _count_at_once(self) -> Counts:
-        """Return the counts of one snapshot. ``in_lanes`` is -1 if there are too many lanes for that."""
-        k = self._keys
-        keys = (k.pending, k.active, k.schedule, k.dead, k.base)
-        return Counts(*map(int, await self._conn.run(script("counts"), keys, (SAMPLE_SIZE,))))
 
     async def ages(self) -> Ages:
         """Return the age of the oldest job in each state."""
-        return await self._ages(SAMPLE_SIZE)
-
-    async def _ages(self, lane_count: int) -> Ages:
-        """Return the ages, examining at most ``lane_count`` lanes from each key that lists lanes."""
-        k = self._keys
-        pending, dead, active, scheduled, time_reply, ring, resting, waiting, parents = await self._pipeline(
-            ("ZRANGE", k.pending, 0, 0),
-            ("ZRANGE", k.dead, 0, 0),
-            ("ZRANGE", k.active, 0, SAMPLE_SIZE - 1, "WITHSCORES"),
-            ("ZRANGE", k.schedule, 0, SAMPLE_SIZE - 1, "WITHSCORES"),
-            ("TIME",),
-            ("LRANGE", k.ring, 0, lane_count - 1),
-            ("ZRANGE", k.resting, 0, lane_count - 1),
-            ("SRANDMEMBER", k.groups, lane_count),
-            ("ZRANGE", k.parents, 0, 0),
-        )
-        now = int(time_reply[0]) * 1_000 + int(time_reply[1]) // 1_000
-        lease_deadlines, due_times = parse_scores(active), parse_scores(scheduled)
-        ring = [*ring, *resting]
-        # The ring lists the lanes that can be served. A lane with jobs is missing from it if the lane is at its
-        # concurrency limit or is paused. The jobs of a lane at its limit count towards the age. Those of a paused lane
-        # do not, because they wait on purpose.
-        if held_back := [*set(waiting).difference(ring)]:
-            are_paused = await self._conn.command("SMISMEMBER", k.paused, *held_back)
-            ring += [group for group, is_paused in zip(held_back, are_paused, strict=True) if not is_paused]
-        heads = await self._index.on_each("ZRANGE", [group.decode() for group in ring], 0, 0)
-        return Ages(
-            pending=_oldest_age_ms(pending, now),
-            in_lanes=_oldest_age_ms([id for ids in heads for id in ids], now),
-            active=_oldest_age_ms(list(lease_deadlines), now),
-            scheduled=_oldest_age_ms(list(due_times), now),
-            dead=_oldest_age_ms(dead, now),
-            overdue=_ms_since_earliest(due_times.values(), now),
-            lapsed=_ms_since_earliest(lease_deadlines.values(), now),
-            parents=_oldest_age_ms(parents, now),
-        )
+        return await self._census.ages()
 
     async def browse(
         self,
@@ -220,53 +175,12 @@ class Admin:
 
     async def browse_lanes(self, limit: int = 50, *, offset: int = 0) -> list[LaneRow]:
         """Return the lanes that have jobs, have a limit or are paused, largest backlog first, skipping ``offset``."""
-        k, depths = self._keys, await self._lanes.depths()
+        k, depths = self._keys, await self._index.depths()
         groups = set(depths)
         if len(groups) < require_non_negative(offset, "offset") + require_positive(limit, "limit"):
             for scan in (("SSCAN", k.paused), ("HSCAN", k.glimit), ("HSCAN", k.gactive)):
                 groups |= await self._index.members(*scan)
-        return await self._lane_rows(groups, depths, limit, offset)
-
-    async def _lane_row(self, lane: str) -> LaneRow:
-        """Describe one lane, given its name or its group id."""
-        group, name = resolve(lane)
-        (row,) = await self._lane_rows([group], await self._lanes.depths([group]), 1)
-        return replace(row, name=name or row.name)
-
-    async def _lane_rows(
-        self, groups: Iterable[str], depths: Mapping[str, int], limit: int, offset: int = 0
-    ) -> list[LaneRow]:
-        """Describe the ``limit`` lanes of ``groups`` that have the largest backlogs, skipping ``offset``."""
-        from .lane_lookup import names_of_lanes  # deferred, because its search uses this module
-
-        k, rows = self._keys, list[LaneRow]()
-        largest = heapq.nsmallest(offset + limit, groups, key=lambda group: (-depths.get(group, 0), group))[
-            offset:
-        ]
-        names = await names_of_lanes(self._conn.queue(k.queue), largest)
-        for start in range(0, len(largest), LANES_SLICE):
-            page = largest[start : start + LANES_SLICE]
-            settings = await self._pipeline(
-                *(("HMGET", key, *page) for key in (k.gactive, k.glimit, k.grate, k.gweight, k.gordered)),
-                ("SMISMEMBER", k.paused, *page),
-            )
-            rows += [
-                LaneRow(
-                    group,
-                    depths.get(group, 0),
-                    int(in_flight or 0),
-                    at_most and int(at_most),
-                    rate_of(rate),
-                    int(weight or 1),
-                    bool(is_paused),
-                    blocker is not None,
-                    names.get(group),
-                )
-                for group, in_flight, at_most, rate, weight, blocker, is_paused in zip(
-                    page, *settings, strict=True
-                )
-            ]
-        return rows
+        return await LaneReport(self._conn, k.queue).rows(groups, depths, limit, offset)
 
     async def throughput(self, seconds: Duration = 1.0) -> Throughput:
         """Return the jobs completed and dead-lettered per second, measured over ``seconds``."""
@@ -298,7 +212,7 @@ class Admin:
         k = self._keys
         sources = [(k.pending, ""), *([(k.schedule, "")] if scheduled else [])]
         if lanes:
-            sources += [(k.lane(group), group) for group in await self._lanes.groups()]
+            sources += [(k.lane(group), group) for group in await self._index.known()]
         removed_count = 0
         for source, group in sources:
             removed_count = await drain(self._conn, k, source, group, progress, removed_count)
@@ -377,14 +291,7 @@ class Admin:
 
         Source: lua/state.lua
         """
-        return await self._states(ids, "")
-
-    async def _states(self, ids: Iterable[str], task: str) -> list[State]:
-        """Like `states`, but a job is absent if it calls another task than ``task``, unless that is empty."""
-        k = self._keys
-        calls = [((k.job(id), k.base), (id, task)) for id in ids]
-        replies = await self._conn.flush(script("state"), calls) if calls else []
-        return [_parse_state(checked(reply)) for reply in replies]
+        return await read_states(self._conn, self._keys, ids)
 
     async def update_data(self, id: str, payload: str | bytes) -> None:
         """Replace a job's payload. A worker that already holds the job keeps the old payload.
@@ -459,15 +366,7 @@ class Admin:
 
         Source: lua/remove.lua
         """
-        await self._remove(id, dedup_id or "")
-
-    async def _remove(self, id: str, dedup_id: str = "", expected: str = "") -> None:
-        """Like `remove`, but raise ``WrongState`` unless the job's `State` is ``expected``, or that is empty."""
-        k = self._keys
-        with about(id):
-            args = (id, dedup_id, "", "", self._conn._database, expected)
-            reply = await self._conn.run(script("remove"), (k.job(id), k.base), args)
-        require_row(reply, id)
+        await remove_job(self._conn, self._keys.queue, id, dedup_id or "")
 
     async def dedup_owner(self, dedup_id: str) -> str | None:
         """Return the id of the job that holds a deduplication key, or ``None`` if the key is free.
@@ -498,39 +397,5 @@ class Admin:
         request = ("ZREVRANGE", source, first_rank, first_rank + limit - 1, "WITHSCORES")
         return parse_scores(await self._conn.command(*request))
 
-    @property
-    def _lanes(self) -> Lanes:
-        return Lanes(self._conn, self._keys.queue)
-
     async def _pipeline(self, *commands: tuple[str | int, ...]) -> list[Reply]:
         return [checked(reply) for reply in await self._conn.pipeline(commands)] if commands else []
-
-
-def _parse_state(reply: Reply) -> State:
-    name = reply.decode()
-    return State.PENDING if name == "lane" else State(name)
-
-
-def require_row(reply: Reply, id: str) -> None:
-    """Raise ``Gone`` if a script replied that there is no such job."""
-    if reply == 0:
-        raise Gone(f"{id} has no row: it was completed or removed")
-
-
-def _oldest_age_ms(ids: list[bytes], now: int) -> int | None:
-    mint_times = [parse(id.decode()).unix_ms for id in ids if is_valid(id.decode(errors="replace"))]
-    return max(0, now - min(mint_times)) if mint_times else None
-
-
-def _ms_since_earliest(moments: Iterable[int], now: int) -> int | None:
-    """Return the milliseconds since the earliest of ``moments``, or ``None`` if it is not in the past."""
-    elapsed_ms = now - min(moments, default=now)
-    return elapsed_ms if elapsed_ms > 0 else None
-
-
-def parse_scores(reply: list[Any]) -> dict[bytes, int]:
-    """Convert a RESP2 or RESP3 ``WITHSCORES`` reply to a dict that maps each member to its score."""
-    is_flat = not reply or not isinstance(reply[0], list)
-    score_pairs = zip(reply[::2], reply[1::2], strict=True) if is_flat else reply
-    # The score is clamped, because another client may have stored an infinite one, which int() cannot convert.
-    return {id: int(max(-_MAX_SCORE, min(float(score), _MAX_SCORE))) for id, score in score_pairs}

@@ -1,28 +1,17 @@
-"""The methods that `Queue` and `Lanes` share, for leases, settling, scheduled jobs and deduplication keys."""
+"""The methods that `Queue` and `Lanes` share, for leases, settling and scheduled jobs."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
-from ..connection.resp import pack_script
-from ..durations import Milliseconds, remaining
-from ..errors import MalformedArgument
-from ..results import Admission, KeyVerdict, Verdict
-from ..scripts import script
-from .batches import flush_each, read_key_verdict, read_verdict
+from ..results import Admission
+from .admission import schedule_many
 from .core import MOVE_SLICE
 from .lane_names import Lane
 from .leases import Leases
 from .settling import Settling
 from .validation import (
-    encode_payload,
-    encode_payloads,
-    non_negative_ms,
     place_in_lane,
-    positive_ms,
     raise_if_refused,
     refuse_invalid_ids,
-    require_keys,
     require_non_negative,
     require_positive,
 )
@@ -74,56 +63,5 @@ class QueueBase(Leases, Settling):
         require_non_negative(ms, "a time or delay in ms")
         group, payload, refusal = place_in_lane(lane[0], payload) if lane else ("", payload, None)
         verdicts = [refusal or verdict for verdict in refuse_invalid_ids([id])]
-        (verdict,) = await self._schedule_many([id], [payload], verdicts, [(group, mode, ms)])
+        (verdict,) = await schedule_many(self, [id], [payload], verdicts, [(group, mode, ms)])
         return raise_if_refused(id, verdict)
-
-    async def _schedule_many(
-        self,
-        ids: Sequence[str],
-        payloads: Sequence[object],
-        verdicts: list[Verdict | None],
-        terms: Sequence[Sequence[str | int]],
-    ) -> list[Verdict]:
-        """Schedule jobs, skipping each one whose entry in ``verdicts`` is already a refusal.
-
-        ``terms`` has three values for each job: its group or "", the mode ("at" or "in"), and the time or delay in
-        milliseconds.
-        """
-        bodies = encode_payloads(payloads, verdicts)
-        k, lua_script = self._keys, script("schedule")
-
-        def build_frame(index: int) -> bytes:
-            args = (ids[index], bodies[index], *terms[index])
-            return pack_script(lua_script.sha, (k.row + ids[index], k.schedule, k.base), args)
-
-        sizes = list(map(len, bodies))
-        return await flush_each(self._conn, lua_script, k.base, build_frame, verdicts, read_verdict, sizes)
-
-    async def _enqueue_keyed(
-        self,
-        ids: Sequence[str],
-        payloads: Sequence[object],
-        verdicts: list[Verdict | None],
-        keys: Sequence[str | None] | None,
-        ttl_ms: Milliseconds | None,
-        debounce_ms: Milliseconds | None,
-        groups: Sequence[str] = (),
-    ) -> list[KeyVerdict]:
-        """Enqueue jobs with deduplication keys in one round trip, skipping those already refused in ``verdicts``."""
-        if keys is None or isinstance(keys, str) or len(keys) != len(ids):
-            raise MalformedArgument(
-                f"keys must have one string for each of the {len(ids)} jobs, not {keys!r:.60}"
-            )
-        require_keys(keys, ttl_ms, debounce_ms)
-        ttl = 0 if ttl_ms is None else positive_ms(ttl_ms, "ttl_ms")
-        debounce = "" if debounce_ms is None else non_negative_ms(remaining(debounce_ms), "debounce_ms")
-        bodies, names = encode_payloads(payloads, verdicts), list(map(encode_payload, keys))
-        k, lua_script, lanes = self._keys, script("key_enqueue"), groups or [""] * len(ids)
-
-        def build_frame(index: int) -> bytes:
-            args = (ids[index], bodies[index], names[index], ttl, debounce, self._remember_ms, lanes[index])
-            return pack_script(lua_script.sha, (k.row + ids[index], k.pending, k.schedule, k.base), args)
-
-        answers = [None if verdict is None else KeyVerdict(verdict, "") for verdict in verdicts]
-        sizes = [len(body) + len(name) for body, name in zip(bodies, names, strict=True)]
-        return await flush_each(self._conn, lua_script, k.base, build_frame, answers, read_key_verdict, sizes)

@@ -4,24 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from datetime import datetime
-from typing import TYPE_CHECKING
 
 from ..connection.resp import Reply, ServerError, checked, pack_script, pairs
-from ..ids import EPOCH_MS, MAX_SNOWFLAKE, encode, gate, is_valid
+from ..connection.transport import Transport
+from ..ids import EPOCH_MS, MAX_SNOWFLAKE, encode, gate
 from ..keys import Keyspace
 from ..results import Refused, Requeued
 from ..scripts import script
-from .admin import Admin, require_row
+from .admin import Admin
 from .batches import Progress, flush_each, read_refusal
+from .dead_index import DeadIndex
+from .labels import STEP_JOBS
 from .lane_names import Lane, lane_id
-from .queue import Queue
-from .search import STEP_JOBS, Search, Selection
-from .tokens import about
+from .selection import Selection, matching_ids
+from .tokens import about, require_row
 from .validation import require_positive, to_unix_ms
 from .views import DeadLetter, State, dead_letter
-
-if TYPE_CHECKING:
-    from .connector import Connector
 
 PAGE_SIZE = 100
 """The default page size."""
@@ -43,11 +41,11 @@ class DeadLetters:
         queue: the queue's name, 1 to 128 characters from ``A-Za-z0-9._-``. The name ``emq`` is reserved.
     """
 
-    def __init__(self, conn: Connector, queue: str) -> None:
+    def __init__(self, conn: Transport, queue: str) -> None:
         self._conn = conn
         self._keys = Keyspace(queue)
         self._admin = Admin(conn, queue)
-        self._search = Search(Queue(conn, queue))
+        self._index = DeadIndex(conn, self._keys)
 
     def __repr__(self) -> str:
         return f"<DeadLetters of {self._keys.queue} on {self._conn.address}>"
@@ -56,29 +54,20 @@ class DeadLetters:
         """Return the number of dead letters, in the whole queue or in one lane."""
         if lane is None:
             return int(await self._conn.command("ZCARD", self._keys.dead))
-        return sum([len(page) async for page in self._search.dead_ids(Selection(lane=lane_id(lane)))])
+        return sum([len(page) async for page in self._index.pages(Selection(lane=lane_id(lane)))])
 
     async def ids(
         self, limit: int = PAGE_SIZE, *, after: str = "", newest: bool = False, lane: Lane | None = None
     ) -> list[str]:
         """Return the ids of the page that :meth:`browse` would return, without fetching any arguments."""
         if lane is None:
-            return await self._page(limit, after, newest)
+            return await self._index.page(limit, after, newest)
         require_positive(limit, "limit")
         selection, found = Selection(lane=lane_id(lane)), list[str]()
-        while len(found) < limit and (page := await self._page(STEP_JOBS, after, newest)):
-            found += await self._search.matching(page, selection)
+        while len(found) < limit and (page := await self._index.page(STEP_JOBS, after, newest)):
+            found += await matching_ids(self._conn, self._keys, page, selection)
             after = page[-1]
         return found[:limit]
-
-    async def _page(self, limit: int, after: str, newest: bool) -> list[str]:
-        k = self._keys
-        command, first, last = ("ZREVRANGEBYLEX", "+", "-") if newest else ("ZRANGEBYLEX", "-", "+")
-        start = f"({gate(after)}" if after else first
-        ids = await self._conn.command(
-            command, k.dead, start, last, "LIMIT", 0, require_positive(limit, "limit")
-        )
-        return [id.decode(errors="replace") for id in ids if is_valid(id.decode(errors="replace"))]
 
     async def browse(
         self, limit: int = PAGE_SIZE, *, after: str = "", newest: bool = False, lane: Lane | None = None
@@ -150,7 +139,7 @@ class DeadLetters:
         refuse stays a dead letter.
         """
         requeued_count = 0
-        async for page in self._search.dead_ids(Selection(lane=lane_id(lane))):
+        async for page in self._index.pages(Selection(lane=lane_id(lane))):
             requeued_count += (await self.requeue_many(page)).count(Requeued.REQUEUED)
         return requeued_count
 
@@ -169,7 +158,7 @@ class DeadLetters:
         k = self._keys
         with about(id):
             reply = await self._conn.run(
-                script("dead_remove"), (k.dead, k.job(id), k.base), (id, self._conn._database)
+                script("dead_remove"), (k.dead, k.job(id), k.base), (id, self._conn.link.database)
             )
         require_row(reply, id)
 
@@ -195,10 +184,10 @@ class DeadLetters:
                 return removed_count
 
 
-async def purge_page(conn: Connector, keys: Keyspace, before_ms: int, cursor: bytes) -> tuple[bytes, int]:
+async def purge_page(conn: Transport, keys: Keyspace, before_ms: int, cursor: bytes) -> tuple[bytes, int]:
     """Purge one page of dead letters. Return the next cursor (empty after the last page) and the number deleted."""
     first = encode("JOB", min(max(0, before_ms - EPOCH_MS) << 22, MAX_SNOWFLAKE))[3:]
-    args = (max(0, before_ms), first, cursor, _PURGE_BATCH_SIZE, conn._database)
+    args = (max(0, before_ms), first, cursor, _PURGE_BATCH_SIZE, conn.link.database)
     deleted_count, examined_count, last_id = await conn.run(
         script("dead_purge"), (keys.dead, keys.base), args
     )

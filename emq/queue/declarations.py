@@ -20,10 +20,11 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 
 from ..connection.resp import checked
 from ..errors import ServerRefused
-from ..ids import group, is_valid
+from ..ids import is_valid
 from ..keys import Keyspace
 from ..support.stamps import read_stamp, with_stamp
 from .cron import stored_form
+from .lane_names import TASK_LANES
 from .lanes import set_rate
 from .projects import Project, ScheduleNames
 from .queue import Queue
@@ -38,9 +39,6 @@ DECLARATION_TTL_S = 60
 
 SCHEDULE_TTL_S = 75
 """A schedule's declaration is renewed by every second heartbeat only, so it lasts one heartbeat longer."""
-
-TASK_LANES = "TSK"
-"""A task that has a limit or a rate gets a lane of its own. This is the prefix of those lanes' ids."""
 
 Log: TypeAlias = logging.Logger | logging.LoggerAdapter[Any]
 
@@ -339,11 +337,6 @@ class Declarations:
             queue.name,
             extra={"event_key": "emq.declarations.withdrawn"},
         )
-
-
-def limited_lane(task: str) -> str:
-    """Return the lane of a task that has a limit or a rate."""
-    return group(TASK_LANES, f"emq task {task}")
 
 
 async def tasks_of_lanes(queue: Queue, lanes: Iterable[str]) -> dict[str, str]:

@@ -10,8 +10,10 @@ from ..connection.resp import pack_text
 from ..durations import Milliseconds, Span, as_ms, one_duration, remaining
 from ..errors import EmptyPipeline, MalformedPayload, Uncertain
 from ..ids import is_valid
+from ..keys import keys_of
 from ..results import Admission, KeyVerdict, Verdict
 from ..scripts import script
+from .admission import enqueue_keyed
 from .base import QueueBase
 from .batches import read_verdict
 from .validation import (
@@ -75,28 +77,11 @@ class Enqueueing(QueueBase):
         Source: lua/key_enqueue.lua, with a key
         """
         if key is None and ttl_ms is None and debounce_ms is None:
-            return raise_if_refused(id, await self._enqueue_one(id, payload))
+            return raise_if_refused(id, await enqueue_one(self, id, payload))
         verdicts = refuse_invalid_ids([id])
-        (answer,) = await self._enqueue_keyed([id], [payload], verdicts, [key], ttl_ms, debounce_ms)
+        (answer,) = await enqueue_keyed(self, [id], [payload], verdicts, [key], ttl_ms, debounce_ms)
         raise_if_refused(id, answer.verdict)
         return answer
-
-    async def _enqueue_one(self, id: str, payload: str | bytes) -> Verdict:
-        """Enqueue one job without the bookkeeping of a batch, which would double the time that the call takes."""
-        try:
-            body = encode_payload(payload)
-        except MalformedPayload:
-            body = None
-        if body is None or not is_valid(id, "JOB"):
-            # The id or the payload is invalid. `enqueue_many` builds the refusal that explains why.
-            return (await self.enqueue_many([(id, payload)]))[0]
-        k, lua_script = self._keys, script("enqueue")
-        frame = pack_text(("EVALSHA", lua_script.sha, "2", k.pending, k.base, id, body))
-        try:
-            (reply,) = await self._conn.flush_frames(lua_script, k.base, (frame,))
-        except Uncertain as error:
-            raise Uncertain(error.cause, verdicts=[None], replies=[None]) from error
-        return read_verdict(reply[0] if type(reply) is list else reply)
 
     @overload
     async def enqueue_many(self, pairs: Iterable[tuple[str, str | bytes]]) -> list[Verdict]: ...
@@ -159,7 +144,7 @@ class Enqueueing(QueueBase):
             raise EmptyPipeline("there is nothing to enqueue")
         verdicts = refuse_invalid_ids(ids)
         if not (keys is None and ttl_ms is None and debounce_ms is None):
-            return await self._enqueue_keyed(ids, payloads, verdicts, keys, ttl_ms, debounce_ms)
+            return await enqueue_keyed(self, ids, payloads, verdicts, keys, ttl_ms, debounce_ms)
         bodies = encode_payloads(payloads, verdicts)
         keys = (self._keys.pending, self._keys.base)
         return await self._flush("enqueue", keys, (ids, bodies), verdicts, read_verdict, bodies)
@@ -191,3 +176,21 @@ class Enqueueing(QueueBase):
         """Schedule a job after ``delay`` or ``delay_ms``, by the server's clock. See :meth:`enqueue_at`."""
         delay_ms = one_duration(delay, delay_ms, "enqueue_in", "delay_ms")
         return await self._schedule(id, payload, "in", as_ms(remaining(delay_ms), "delay_ms"))
+
+
+async def enqueue_one(queue: Enqueueing, id: str, payload: str | bytes) -> Verdict:
+    """Enqueue one job without the bookkeeping of a batch, which would double the time that the call takes."""
+    try:
+        body = encode_payload(payload)
+    except MalformedPayload:
+        body = None
+    if body is None or not is_valid(id, "JOB"):
+        # The id or the payload is invalid. `enqueue_many` builds the refusal that explains why.
+        return (await queue.enqueue_many([(id, payload)]))[0]
+    k, lua_script = keys_of(queue.name), script("enqueue")
+    frame = pack_text(("EVALSHA", lua_script.sha, "2", k.pending, k.base, id, body))
+    try:
+        (reply,) = await queue.conn.flush_frames(lua_script, k.base, (frame,))
+    except Uncertain as error:
+        raise Uncertain(error.cause, verdicts=[None], replies=[None]) from error
+    return read_verdict(reply[0] if type(reply) is list else reply)

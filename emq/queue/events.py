@@ -107,7 +107,7 @@ class Events:
         if not events:
             return
         try:
-            messages = [encode_event(event, self._conn._database) for event in events]
+            messages = [encode_event(event, self._conn.link.database) for event in events]
             await self._conn.pipeline([("PUBLISH", self._channel, message) for message in messages])
         except (EmqError, OSError) as error:
             log.debug(
@@ -150,7 +150,7 @@ class Events:
                     if ready is not None:
                         ready.set()
                     while (data := await subscription.next()) is not None:
-                        if (event := decode_event(data, self._conn._database)) is not None:
+                        if (event := decode_event(data, self._conn.link.database)) is not None:
                             yield event
             except Closed:
                 raise

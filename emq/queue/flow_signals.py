@@ -223,7 +223,7 @@ class FlowSignals:
                     outcomes,
                     _identity,
                     payloads=[signal.text for signal in signals],
-                    leading_args=(self._conn._database,),
+                    leading_args=(self._conn.link.database,),
                 )
         except EmqError as error:
             return _Receipt(0, 0, error)

@@ -28,7 +28,7 @@ async def sweep_page(
 
     Source: lua/flow_sweep.lua
     """
-    args = (after, "" if apply else "dry", conn._database)
+    args = (after, "" if apply else "dry", conn.link.database)
     after, problems, *failed_parents = await conn.run(script("flow_sweep"), (keys.parents, keys.base), args)
     log_failed_parents(keys.queue, failed_parents)
     return after, int(problems)

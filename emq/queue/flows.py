@@ -238,7 +238,9 @@ class Flows:
                 index for index, call in enumerate(calls) if call.queue == queue and call.script == name
             ]
             packed_calls = [
-                pack_script(flow_script.sha, calls[index].keys(keys), calls[index].args(self._conn._database))
+                pack_script(
+                    flow_script.sha, calls[index].keys(keys), calls[index].args(self._conn.link.database)
+                )
                 for index in indexes
             ]
             max_call_jobs = max(len(calls[index].jobs) for index in indexes)

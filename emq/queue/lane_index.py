@@ -45,6 +45,12 @@ class LaneIndex:
                 listed += groups
         return listed
 
+    async def depths(self) -> dict[str, int]:
+        """Return the number of waiting jobs in each lane that has any."""
+        groups = await self.waiting()
+        depths = zip(groups, await self.on_each("ZCARD", groups), strict=True)
+        return {group: depth for group, depth in depths if depth}
+
     async def ring(self, first_page: Sequence[bytes] | None = None) -> list[str]:
         """Return the ring. While workers turn it, a lane may be missing or repeated."""
         groups: list[bytes] = []

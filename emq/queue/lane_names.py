@@ -29,6 +29,9 @@ Payload = TypeVar("Payload")
 NAMED_LANES = "LAN"
 """The namespace of the lanes that have names."""
 
+TASK_LANES = "TSK"
+"""A task that has a limit or a rate gets a lane of its own. This is the prefix of those lanes' ids."""
+
 NO_LANE = "-"
 """Pass this as the ``group`` of a flow's child to keep it out of its parent's lane."""
 
@@ -136,3 +139,8 @@ def parse_lane(text: str) -> str:
     if not key:
         raise MalformedId(f"a lane must have a key after {namespace}:, as in {namespace}:7")
     return resolve(key)[1] if namespace == NAMED_LANES and _match_namespaced(key) else group(namespace, key)
+
+
+def limited_lane(task: str) -> str:
+    """Return the lane of a task that has a limit or a rate."""
+    return group(TASK_LANES, f"emq task {task}")

@@ -14,13 +14,14 @@ from ..keys import Keyspace
 from ..results import Admission, Claim, KeyVerdict, Verdict
 from ..scripts import script
 from ..support.digits import short_repr
+from .admission import enqueue_keyed
 from .base import QueueBase
 from .batches import Progress, Source, claim_from, read_verdict
 from .core import MOVE_SLICE
-from .flow_sweep import sweep
 from .lane_index import LaneIndex
 from .lane_names import Lane, lane_id, resolve
 from .priorities import DJANGO_RANKS
+from .recount import recount
 from .tokens import about
 from .validation import (
     encode_payloads,
@@ -41,8 +42,6 @@ DRAIN_SLICE = 200
 
 MAX_WEIGHT = 1_000
 
-# Each step of `recount` scans this many keys.
-_RECOUNT_SCAN_COUNT = 1_000
 
 _SOURCES: dict[str, Source] = {
     "lanes": "lanes+pending",
@@ -169,7 +168,7 @@ class Lanes(QueueBase):
             (verdict,) = await self.enqueue_many([(group, id, payload)])
             return raise_if_refused(id, verdict)
         groups, payloads, verdicts = _place_items([group], [id], [payload])
-        (answer,) = await self._enqueue_keyed([id], payloads, verdicts, [key], ttl_ms, debounce_ms, groups)
+        (answer,) = await enqueue_keyed(self, [id], payloads, verdicts, [key], ttl_ms, debounce_ms, groups)
         raise_if_refused(id, answer.verdict)
         return answer
 
@@ -234,7 +233,7 @@ class Lanes(QueueBase):
             raise EmptyPipeline("there is nothing to enqueue")
         groups, payloads, verdicts = _place_items(lanes, ids, given_payloads)
         if not (keys is None and ttl_ms is None and debounce_ms is None):
-            return await self._enqueue_keyed(ids, payloads, verdicts, keys, ttl_ms, debounce_ms, groups)
+            return await enqueue_keyed(self, ids, payloads, verdicts, keys, ttl_ms, debounce_ms, groups)
         bodies = encode_payloads(payloads, verdicts)
         keys, columns = (self._keys.ring, self._keys.base), (groups, ids, bodies)
         return await self._flush("lane_enqueue", keys, columns, verdicts, read_verdict, bodies)
@@ -530,19 +529,7 @@ class Lanes(QueueBase):
         Source: lua/lane_scan.lua
         Source: lua/flow_sweep.lua
         """
-        k = self._keys
-        keys, mode = (k.active, k.ring, k.base), "" if apply else "dry"
-        problems, _ = await self._conn.run(script("recount"), keys, (mode,))
-        # This copy of the ring only rules lanes out. The script searches the ring itself before it adds one.
-        listed = set(await self._index.ring())
-        steps = self._conn.scan_with(script("lane_scan"), (k.groups, k.base), (_RECOUNT_SCAN_COUNT, mode))
-        async for _, *found in steps:
-            unlisted = [group for group in map(bytes.decode, found) if group not in listed]
-            listed.update(unlisted)  # a scan may return a key twice
-            while unlisted:
-                lost_count, checked_count = await self._conn.run(script("recount"), keys, (mode, *unlisted))
-                problems, unlisted = problems + lost_count, unlisted[checked_count:]
-        return int(problems) + await sweep(self._conn, k, apply=apply)
+        return await recount(self._conn, self._keys, apply=apply)
 
     async def depth(self, group: Lane) -> int:
         """Return the number of jobs waiting in a lane."""
@@ -554,9 +541,7 @@ class Lanes(QueueBase):
         Each round trip reads up to 500 lanes, so the result is not an atomic snapshot.
         """
         if groups is None:
-            ids = await self._index.waiting()
-            depths = zip(ids, await self._index.on_each("ZCARD", ids), strict=True)
-            return {group: depth for group, depth in depths if depth}
+            return await self._index.depths()
         if isinstance(groups, str):
             raise MalformedArgument(
                 f"groups must be a list of lanes, not {groups!r:.60}; for one lane, use depth"

@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Hashable, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+from typing import NamedTuple, TypeAlias
 
 from ..errors import EmqError, NotSent, ServerRefused, Uncertain, reason_of
 from ..ids import mint
 from ..results import DUPLICATE, ENQUEUED, Refused, Verdict
 from ..support.clock import now
+from .admission import enqueue_keyed, schedule_many
+from .connector import Connector
+from .enqueueing import enqueue_one
 from .flows import Child, Flow
 from .queue import Queue
 from .send_options import SendOptions
 from .settling import MIN_KEPT_ID_MS
 from .validation import raise_if_refused, refuse_invalid_ids
-
-if TYPE_CHECKING:
-    from .connector import Connector
 
 RESEND_WITHIN_S = MIN_KEPT_ID_MS / 2_000
 """A task with a single attempt is resent only within this time of its first send. A later resend might arrive after
@@ -64,7 +64,7 @@ async def send_one(
     Args:
         attempts: the task's attempt limit, which decides whether a late resend is safe.
     """
-    await queue.conn._require_no_eviction()
+    await queue.conn.link.require_no_eviction()
     id, sent_at = options.id or mint("JOB"), now()
     try:
         try:
@@ -80,7 +80,7 @@ async def send_one(
 
 async def send_calls(conn: Connector, batch: Batch, has_single_attempt: Callable[[], bool]) -> Answers:
     """Enqueue prepared calls. If a reply is lost, send them once more; see `resend`."""
-    await conn._require_no_eviction()
+    await conn.link.require_no_eviction()
     send, sent_at = partial(send_batch, conn, batch), now()
     try:
         try:
@@ -203,20 +203,20 @@ async def _send_alike(
     first = options[0]
     if first.is_plain and not children[0]:
         if len(ids) == 1:
-            return [await queue._enqueue_one(ids[0], payloads[0])], ids
+            return [await enqueue_one(queue, ids[0], payloads[0])], ids
         return await queue.enqueue_many(zip(ids, payloads, strict=True)), ids
     if children[0]:
         jobs = zip(ids, payloads, children, _lanes(options), strict=True)
         flows = [Flow((id, payload), steps, group=lane or None) for id, payload, steps, lane in jobs]
         return await queue.flows.enqueue_many(flows), ids
     if first.is_delayed:
-        return await queue._schedule_many(
-            ids, payloads, refuse_invalid_ids(ids), [*map(_terms, options)]
+        return await schedule_many(
+            queue, ids, payloads, refuse_invalid_ids(ids), [*map(_terms, options)]
         ), ids
     if first.key is not None:
         keys, ttl_ms, debounce_ms = [each.key for each in options], first.ttl_ms, first.debounce_ms
-        keyed = await queue._enqueue_keyed(
-            ids, payloads, refuse_invalid_ids(ids), keys, ttl_ms, debounce_ms, _lanes(options)
+        keyed = await enqueue_keyed(
+            queue, ids, payloads, refuse_invalid_ids(ids), keys, ttl_ms, debounce_ms, _lanes(options)
         )
         return [answer.verdict for answer in keyed], [answer.holder for answer in keyed]
     return await queue.lanes.enqueue_many(zip(_lanes(options), ids, payloads, strict=True)), ids

@@ -2,27 +2,21 @@
 
 from __future__ import annotations
 
-import asyncio
 from functools import cached_property
 from typing import TYPE_CHECKING
 
 from ..durations import Duration, Milliseconds, as_seconds
-from ..errors import Gone
 from ..results import Claim, Counts
-from ..scripts import script
 from .enqueueing import Enqueueing
 from .events import Events
-from .flow_signals import finish_cancellations
-from .job_lookup import NotInQueue
 from .lanes import Lanes
-from .tokens import about
+from .removal import cancel_job
 
 if TYPE_CHECKING:
     from .admin import Admin
     from .dead_letters import DeadLetters
     from .flows import Flows
     from .repeats import Repeats
-    from .result_waiter import ResultWaiter
 
 
 class Queue(Enqueueing):
@@ -87,12 +81,6 @@ class Queue(Enqueueing):
         """Publish and subscribe to job events."""
         return Events(self._conn, self.name)
 
-    @cached_property
-    def _results(self) -> ResultWaiter:
-        from .result_waiter import ResultWaiter
-
-        return ResultWaiter(self._conn, self.name)
-
     async def claim(self, *, lease_ms: Milliseconds = 30_000) -> Claim | None:
         """Claim the oldest pending job under a lease of ``lease_ms`` milliseconds.
 
@@ -143,30 +131,7 @@ class Queue(Enqueueing):
 
         Source: lua/remove.lua
         """
-        await self._cancel(id)
-
-    async def _cancel(self, id: str, task: str = "", expected: str = "") -> None:
-        """Like `cancel`, with two conditions, each of which is ignored if it is empty.
-
-        A job is unknown if it calls another task than ``task``. ``WrongState`` is raised unless the job's `State` is
-        ``expected``.
-        """
-        k = self._keys
-        with about(id):
-            args = (id, "", self._remember_ms, task, self._conn._database, expected)
-            if (reply := await self._conn.run(script("remove"), (k.job(id), k.base), args)) <= 0:
-                # Debouncing may have passed this id's payload to another job. That job is not cancelled
-                # automatically, because a later enqueue may have replaced its payload by now.
-                if reply == 0 and (folded_into := await self._conn.command("HGET", k.job(id), "folded_into")):
-                    raise Gone(f"debouncing passed its payload to {folded_into.decode()}; cancel that job")
-                other_task = f", or it is not a call of task {task}" if task else ""
-                raise (NotInQueue if reply < 0 else Gone)(
-                    f"queue {k.queue} has no such job, or it was completed{other_task}; "
-                    "a job in an outbox is unknown until it is sent"
-                )
-        await self.events.publish("cancelled", id)
-        if reply == 2:
-            await finish_cancellations(self._conn, k.queue)
+        await cancel_job(self, id)
 
     async def result(self, id: str, *, within_s: Duration | None = None) -> bytes:
         """Wait for a job to end, and return its :class:`emq.Result`, or empty bytes if it returned no result.
@@ -186,15 +151,10 @@ class Queue(Enqueueing):
 
         Source: lua/outcome.lua
         """
-        return await self._result(id, "", as_seconds(within_s))
+        # This import is deferred, because most programs wait for no result.
+        from .result_waiter import wait_for_result
 
-    async def _result(self, id: str, task: str, within_s: float | None) -> bytes:
-        """Like `result`, but a job is unknown if it calls another task than ``task``, unless that is empty."""
-        try:
-            async with asyncio.timeout(within_s):
-                return await self._results.result(id, task)
-        except TimeoutError:
-            raise TimeoutError(f"job {id} of queue {self.name} did not finish within {within_s} s") from None
+        return await wait_for_result(self, id, "", as_seconds(within_s))
 
     async def pending_size(self) -> int:
         """Return the number of pending jobs, excluding those in lanes."""

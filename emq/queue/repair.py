@@ -5,17 +5,14 @@ from __future__ import annotations
 import logging
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
+from ..connection.transport import Transport
 from ..errors import WrongState
 from ..keys import Keyspace
 from ..scripts import script
 from .batches import Progress
-from .lanes import Lanes
+from .recount import recount
 from .views import State
-
-if TYPE_CHECKING:
-    from .connector import Connector
 
 SCAN_COUNT = 200
 """The number of keys examined per script call, so that other clients wait a few milliseconds at most."""
@@ -40,7 +37,7 @@ class Orphan:
 
 
 async def repair_orphans(
-    conn: Connector, keys: Keyspace, apply: bool, progress: Progress | None
+    conn: Transport, keys: Keyspace, apply: bool, progress: Progress | None
 ) -> list[Orphan]:
     """Return a queue's orphaned jobs, sorted by id. If ``apply`` is true, also put them back in the queue."""
     # The orphans are keyed by id, because SCAN may return a key twice.
@@ -55,14 +52,14 @@ async def repair_orphans(
     return [orphans[id] for id in sorted(orphans)]
 
 
-async def repair_lanes(conn: Connector, keys: Keyspace, apply: bool) -> int:
+async def repair_lanes(conn: Transport, keys: Keyspace, apply: bool) -> int:
     """Return the number of lane problems, and correct them if ``apply`` is true.
 
     Call this function before :func:`repair_orphans`. An orphan that was active may still be counted as in flight in its
     lane. Until that count is corrected, the lane's limit can keep the requeued orphan from being claimed.
     """
     try:
-        return await Lanes(conn, keys.queue).recount(apply=apply)
+        return await recount(conn, keys, apply=apply)
     except WrongState:
         log.warning(
             "too many active jobs to check the lanes of %s; run the recount command later",
@@ -72,7 +69,7 @@ async def repair_lanes(conn: Connector, keys: Keyspace, apply: bool) -> int:
         return 0
 
 
-async def restore_lanes(conn: Connector, keys: Keyspace, groups: Sequence[str]) -> int:
+async def restore_lanes(conn: Transport, keys: Keyspace, groups: Sequence[str]) -> int:
     """Return to the ring those of ``groups`` that are missing from it, and return their number.
 
     Unlike :func:`repair_lanes`, this makes one script call and scans no keys. In a long ring, the script checks only

@@ -17,11 +17,10 @@ import secrets
 import time
 from collections.abc import Collection, Iterator
 
-from ..connection.resp import ServerError, Word, checked
+from ..connection.resp import ServerError, Word, checked, parse_scores
 from ..connection.transport import Transport
 from ..keys import SHARED_BASE, Keyspace
 from ..scripts import script
-from .admin import parse_scores
 from .declarations import DECLARATION_TTL_S
 from .repeats import REPEAT_FIELDS, Repeat, read_repeat
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import TypeAlias
 
-from ..connection.resp import Reply, ServerError, checked
+from ..connection.resp import Reply, ServerError, checked, parse_scores
 from ..connection.transport import Transport
 from ..durations import Milliseconds, one_duration
 from ..errors import EmqError, Gone, MalformedArgument, ServerRefused
@@ -19,11 +19,9 @@ from ..results import Refused
 from ..scripts import script
 from ..support.digits import read_number
 from ..support.escaping import sanitize_record
-from .admin import parse_scores
 from .cron import next_cron_time, refuse_long_step, stored_form
 from .dead_letter_log import task_name
-from .declarations import limited_lane
-from .lane_names import Lane, resolve, with_name
+from .lane_names import Lane, limited_lane, resolve, with_name
 from .validation import encode_payload, require_bool, require_positive
 
 PAGE_SIZE = 1_000

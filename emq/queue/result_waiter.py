@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator
+from weakref import WeakKeyDictionary
 
 from ..connection.resp import Reply
 from ..connection.transport import Transport
@@ -13,6 +14,7 @@ from ..keys import Keyspace
 from ..results import with_details
 from ..scripts import script
 from ..support.background import start_task, wait_at_most
+from .core import QueueCore
 from .events import Events
 from .job_lookup import NotInQueue
 from .running_job import require_other_queue
@@ -83,7 +85,7 @@ class ResultWaiter:
     @contextlib.asynccontextmanager
     async def _subscribed(self, id: str) -> AsyncIterator[asyncio.Event]:
         """Yield a flag that is set on each event for job ``id``."""
-        if not (self._wakeups_by_job or self._conn._lingering.reclaim(self._listener)):
+        if not (self._wakeups_by_job or self._conn.link.lingering.reclaim(self._listener)):
             self._listening = asyncio.Event()
             self._listener = start_task(self._listen(self._listening))
         wakeup = asyncio.Event()
@@ -95,10 +97,26 @@ class ResultWaiter:
             if not self._wakeups_by_job[id]:
                 del self._wakeups_by_job[id]
             if self._listener and not self._wakeups_by_job:
-                self._conn._lingering.keep(self._listener)
+                self._conn.link.lingering.keep(self._listener)
 
     async def _listen(self, ready: asyncio.Event) -> None:
         with contextlib.suppress(Closed):  # each waiter gets this error from its own next request
             async for event in self._events.listen(ready=ready):
                 for wakeup in self._wakeups_by_job.get(event.job, ()):
                     wakeup.set()
+
+
+_waiters: WeakKeyDictionary[QueueCore, ResultWaiter] = WeakKeyDictionary()
+
+
+async def wait_for_result(queue: QueueCore, id: str, task: str, within_s: float | None) -> bytes:
+    """Wait for a job's result, as `emq.Queue.result` does.
+
+    A job is unknown if it calls another task than ``task``, unless that is empty.
+    """
+    waiter = _waiters.get(queue) or _waiters.setdefault(queue, ResultWaiter(queue.conn, queue.name))
+    try:
+        async with asyncio.timeout(within_s):
+            return await waiter.result(id, task)
+    except TimeoutError:
+        raise TimeoutError(f"job {id} of queue {queue.name} did not finish within {within_s} s") from None

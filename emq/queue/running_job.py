@@ -4,21 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import NamedTuple, Protocol
 
 from ..connection.transport import Transport
 from ..keys import Keyspace
 from ..results import Dead, Held
-
-if TYPE_CHECKING:
-    from .queue import Queue
+from .core import QueueCore
 
 
 class JobOfWorker(Held, Protocol):
     """A job that a worker holds, such as an `emq.HeldJob`."""
 
     @property
-    def source(self) -> Queue: ...
+    def source(self) -> QueueCore: ...
 
 
 class RunningJob(NamedTuple):

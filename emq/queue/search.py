@@ -8,31 +8,25 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import re
 from collections import Counter
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple, TypeAlias
 
-from ..connection.resp import checked, is_error
+from ..connection.resp import checked, is_error, parse_scores
 from ..errors import Gone, ServerRefused
-from ..ids import gate, is_valid, parse
+from ..ids import gate, is_valid
 from ..keys import Keyspace
 from ..scripts import script
-from ..support.digits import read_number
-from .admin import parse_scores
 from .batches import Progress
-from .dead_letter_log import HEAD_BYTES, task_name
-from .declarations import TASK_LANES
-from .lane_names import lane_id, read_name
+from .dead_index import DeadIndex
+from .labels import STEP_JOBS, Label, read_labels
+from .lane_names import TASK_LANES, lane_id
 from .priorities import APP_RANKS, DJANGO_RANKS
 from .queue import Queue
+from .selection import Selection, error_kind, matching_ids
 from .views import State
 
-NO_TASK = "(no task)"
-"""The task name that is shown for a job whose payload does not call a task."""
-
-STEP_JOBS = 250
 STEP_SETS = 100
 
 MAX_GROUPS = 10_000
@@ -41,18 +35,6 @@ MAX_GROUPS = 10_000
 MAX_DEAD_LANES = 100
 
 ListedState: TypeAlias = Literal["pending", "active", "scheduled", "dead", "parents"]
-
-_KIND_CHARS = 300
-_VALUE = re.compile(r"""(?<!\w)(?:'[^']*'|"[^"]*")|(?<= )[^\s\d@/'"]*+[\d@/][^\s'"]*""")
-_CODE = re.compile(
-    r"""(?: \b(?:http(?:/[\d.]+)?|status|errno|(?:win)?error|exit|signal|sqlstate)(?:[ _]?code)? [ :='"(]{1,4}
-          | \b(?:returncode|(?:return|response|with)[ _]code) [ :='"]{1,4}
-          | \bcode [ :='"]{1,4} (?=-?\d{1,3}\b)  # a longer one may be a postal code
-          | (?:^(?!KeyError)[\w.]+:|\b(?:returned|responded|replied|answered|response|got|with)) [ ]\[? (?=[45]\d\d\b)
-          | :[ ]\( (?=\d{3,4},)  # the arguments of an SMTP or MySQL error
-        ) (-?\d\w{0,4}) (?![\w@/-])""",
-    re.IGNORECASE | re.VERBOSE,
-)
 
 
 def extract_job_id(text: str) -> str:
@@ -80,58 +62,6 @@ async def read_due_ms(queue: Queue, id: str) -> int | None:
     """Return when a job is due, in Unix milliseconds, or None if it is not scheduled."""
     score = await queue.conn.command("ZSCORE", Keyspace(queue.name).schedule, id)
     return None if score is None else parse_scores([id.encode(), score])[id.encode()]
-
-
-def error_kind(reason: str) -> str:
-    """Return an error message without the values that differ between jobs.
-
-    Those values are numbers, ids, addresses, paths and quoted text. Without them, errors that have the same cause
-    compare as equal. Status, error and exit codes are kept, because they distinguish one cause from another.
-    """
-    head = reason[:_KIND_CHARS]
-    codes = [*_CODE.finditer(head)]
-
-    def mask(value: re.Match[str]) -> str:
-        return " ".join(code[1] for code in codes if value.start() <= code.start(1) < value.end()) or "…"
-
-    return _VALUE.sub(mask, head) or "…"
-
-
-class Label(NamedTuple):
-    """What a search reads about one job: its task, its last error, its state and its lane.
-
-    ``died_ms`` is when the job was dead-lettered, or when it was created if no such time was recorded.
-    """
-
-    id: str
-    task: str
-    reason: str
-    died_ms: int
-    state: str
-    group: str = ""
-    lane_name: str = ""
-
-
-@dataclass(frozen=True, slots=True)
-class Selection:
-    """A filter that matches the jobs of a task, of a lane, or of both. An empty ``task`` or ``lane`` matches any.
-
-    If ``kind`` is given, a job's error must have that :func:`error_kind`. If ``until_ms`` is given, the job must have
-    been dead-lettered by that time. ``lane`` is a lane's name or its group id.
-    """
-
-    task: str = ""
-    kind: str = ""
-    until_ms: int | None = None
-    lane: str = ""
-
-    def __contains__(self, job: Label) -> bool:
-        return (
-            (not self.task or job.task == self.task)
-            and (not self.lane or job.group == lane_id(self.lane))
-            and (self.until_ms is None or job.died_ms <= self.until_ms)
-            and (not self.kind or error_kind(job.reason) == self.kind)
-        )
 
 
 @dataclass(slots=True)
@@ -204,23 +134,7 @@ class Search:
 
         Source: lua/labels.lua
         """
-        rows: list[list[bytes]] = []
-        while (start := len(rows)) < len(ids):
-            args: tuple[int | str, ...] = (HEAD_BYTES, *ids[start : start + STEP_JOBS])
-            rows += await self._queue.conn.run(script("labels"), (self._keys.dead, self._keys.base), args)
-        tasks = {call: task_name(call) or NO_TASK for call in {row[0] for row in rows}}
-        return [
-            Label(
-                id,
-                tasks[call],
-                _text(reason),
-                read_number(died) or parse(id).unix_ms,
-                _text(state),
-                group := _text(stored_group),
-                read_name(group, call),
-            )
-            for id, (call, reason, died, state, stored_group) in zip(ids, rows, strict=True)
-        ]
+        return await read_labels(self._queue.conn, self._keys, ids)
 
     async def each_label(self, ids: Sequence[str]) -> AsyncIterator[Label]:
         """Like :meth:`labels`, but yield the labels, and read only `STEP_JOBS` jobs at a time."""
@@ -238,7 +152,7 @@ class Search:
             del cursors[-STEP_SETS:]
             replies = await self._queue.conn.pipeline([("ZSCAN", *at, "COUNT", STEP_JOBS) for at in step])
             for (name, _), (cursor, words) in zip(step, map(checked, replies), strict=True):
-                ids.update(filter(is_valid, map(_text, words[::2])))
+                ids.update(filter(is_valid, (id.decode(errors="replace") for id in words[::2])))
                 if cursor != b"0":
                     cursors.append((name, cursor))
         return ids
@@ -271,7 +185,7 @@ class Search:
         page = await admin.browse_ids(state, STEP_JOBS, before=before)
         while page:
             ids = list(page)
-            found |= {id: page[id] for id in await self.matching(ids, selection)}
+            found |= {id: page[id] for id in await matching_ids(self._queue.conn, self._keys, ids, selection)}
             if len(found) >= limit or len(ids) < STEP_JOBS:
                 break
             page = {}
@@ -283,18 +197,9 @@ class Search:
                     break
         return dict([*found.items()][:limit])
 
-    async def dead_ids(self, selection: Selection | None = None, after: str = "") -> AsyncIterator[list[str]]:
-        """Yield pages of the ids of matching dead letters, oldest first.
-
-        The search stops at the dead letter that was the newest when the search began. Otherwise, it might never end
-        while new jobs keep failing.
-        """
-        letters = self._queue.dead_letters
-        newest = max(await letters.ids(newest=True), default="")
-        while page := [id for id in await letters.ids(STEP_JOBS, after=after) if id <= newest]:
-            if matches := await self.matching(page, selection):
-                yield matches
-            after = page[-1]
+    def dead_ids(self, selection: Selection | None = None, after: str = "") -> AsyncIterator[list[str]]:
+        """Yield pages of the ids of matching dead letters; see `DeadIndex.pages`."""
+        return DeadIndex(self._queue.conn, self._keys).pages(selection, after)
 
     async def dead_summary(self, selection: Selection | None = None) -> DeadSummary:
         """Count the matching dead letters of each task and of each lane."""
@@ -329,21 +234,13 @@ class Search:
 
     async def purge(self, selection: Selection, progress: Progress) -> int:
         """Delete the matching dead letters, and return their number. A job that was requeued meanwhile is kept."""
-        k, database, deleted_count = self._keys, self._queue.conn._database, 0
+        k, database, deleted_count = self._keys, self._queue.conn.link.database, 0
         async for page in self.dead_ids(selection):
             calls = [((k.dead, k.job(id), k.base), (id, database)) for id in page]
             replies = await self._queue.conn.flush(script("dead_remove"), calls)
             deleted_count += sum(checked(reply) for reply in replies if not is_error(reply, "EMQSTATE"))
             progress(deleted_count)
         return deleted_count
-
-    async def matching(self, ids: list[str], selection: Selection | None) -> list[str]:
-        """Return those of these ids whose jobs match, in input order."""
-        return ids if selection is None else [job.id for job in await self.labels(ids) if job in selection]
-
-
-def _text(value: bytes) -> str:
-    return value.decode(errors="replace")
 
 
 def _largest_first(group: DeadGroup) -> tuple[int, str, str]:

@@ -158,7 +158,7 @@ class Settling(QueueCore):
         k = self._keys
         text = error[:ERROR_LENGTH].encode(errors="replace")
         trace = traceback[-TRACEBACK_LENGTH:].encode(errors="replace")
-        args = (id, format_token(token), delay_ms, max_attempts, text, trace, self._conn._database)
+        args = (id, format_token(token), delay_ms, max_attempts, text, trace, self._conn.link.database)
         reply = await self._run_on_job("retry", id, (k.active, k.schedule, k.dead, k.job(id), k.base), args)
         if isinstance(reply, list):
             log_failed_parents(self.name, reply)

@@ -85,7 +85,7 @@ async def remove(queue: Queue, ids: Sequence[str], progress: Progress = lambda _
 
     Source: lua/remove_waiting.lua
     """
-    args = (queue.remember_ms, queue.conn._database)
+    args = (queue.remember_ms, queue.conn.link.database)
     verdicts = await _run_in_steps(queue, "remove_waiting", ids, progress, *args)
     removed_count = verdicts.count(_DONE)
     if running := [id for id, verdict in zip(ids, verdicts, strict=True) if verdict == _RUNNING]:

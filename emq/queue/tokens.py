@@ -87,3 +87,9 @@ def format_token(token: int) -> str:
             f"a fencing token must be the integer that the claim returned, not {short_repr(token)}"
         )
     return str(token)
+
+
+def require_row(reply: Reply, id: str) -> None:
+    """Raise ``Gone`` if a script replied that there is no such job."""
+    if reply == 0:
+        raise Gone(f"{id} has no row: it was completed or removed")

@@ -23,6 +23,7 @@ import hiredis
 
 from ..connection.delivery import has_error
 from ..connection.frames import Frames
+from ..connection.link import Link
 from ..connection.resp import INCOMPLETE, Reply, reader
 from ..connection.urls import Kind, parse_url
 from ..errors import Closed, Uncertain
@@ -113,6 +114,19 @@ class _Line:
         self.stream.socket.close()
 
 
+class _DirectLink:
+    """The part of a `Link` that enqueueing needs. Any thread may use it."""
+
+    def __init__(self, link: Link, thread: LoopThread) -> None:
+        self._link = link
+        self._thread = thread
+
+    async def require_no_eviction(self) -> None:
+        """See `Link.require_no_eviction`. The event loop is needed only to confirm a refusal."""
+        if self._link.eviction.refusal() is not None:
+            self._thread.run(self._link.require_no_eviction())
+
+
 class DirectConnector:
     """The part of a connector that enqueueing needs. Any thread may use it.
 
@@ -125,6 +139,7 @@ class DirectConnector:
     def __init__(self, conn: Connector, thread: LoopThread) -> None:
         endpoint = parse_url(conn.url)
         self.remember_ms: int = conn.remember_ms
+        self.link = _DirectLink(conn.link, thread)
         self._conn = conn
         self._thread = thread
         self._timeout_s = endpoint.socket_timeout_s
@@ -163,11 +178,6 @@ class DirectConnector:
                 raise self._give_up(line, lines, error) from error
         return self._thread.run(self._send_and_borrow(script, key, frames, lines))
 
-    async def _require_no_eviction(self) -> None:
-        """See `Connector._require_no_eviction`. The event loop is needed only to confirm a refusal."""
-        if self._conn._eviction.refusal() is not None:
-            self._thread.run(self._conn._require_no_eviction())
-
     def close(self) -> None:
         """Close the lines, and interrupt the calls that use them."""
         self._closed = True
@@ -200,7 +210,7 @@ class DirectConnector:
         self._remove_broken(lines)
         replies = await self._conn.flush_frames(script, key, frames)
         has_room = len(lines) < self._lines_per_slot and len(self._all_lines()) < self._max_lines
-        if has_room and not has_error(replies) and (loan := await self._conn._lend_stream(key)):
+        if has_room and not has_error(replies) and (loan := await self._conn.link.lend_stream(key)):
             lines.append(_Line(*loan, self._timeout_s))
         return replies
 

@@ -8,12 +8,12 @@ from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import fields, replace
 from typing import Any, TypeAlias, TypeVar
 
+from ..connection.resp import parse_scores
 from ..durations import Duration, to_ms
 from ..errors import Died, EmqError
 from ..keys import Keyspace
 from ..monitoring.stats import LeaseStats, WorkerStats
 from ..outbox.store import Store
-from ..queue.admin import parse_scores
 from ..queue.queue import Queue
 from ..queue.tick import read_needs
 from ..worker.worker import Worker

@@ -604,7 +604,7 @@ class Worker:
         outbox = {"outbox": self._outbox_relay.problem} if self._outbox_relay else {}
         is_serial = self._workload.turn is not None
         state = {"stuck": self.stuck, "stopping": self._stopping.is_set(), "serial": is_serial, **outbox}
-        if self._workload.run is not None and (eviction := self._conn._eviction.refusal()):
+        if self._workload.run is not None and (eviction := self._conn.link.eviction.refusal()):
             state["eviction"] = eviction  # only the producers of tasks refuse such a server
         failing = [*self._retries.steps.current(), *self._keeper._steps.current()]
         return state | {"failing": failing} if failing else state

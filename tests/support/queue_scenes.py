@@ -231,7 +231,7 @@ class Scenes:
         await self._module("monitoring.facts").read_backlog(queue)
         await self._module("monitoring.previews").Previews(queue).values(k.job(later), "hash", ["payload"])
         await self._module("queue.search").Search(queue).labels([later])
-        await queue._results.progress(later, "")
+        await self._module("queue.result_waiter").ResultWaiter(conn, queue.name).progress(later, "")
         if (self._module("scripts").folder() / "has_call.lua").is_file():  # 0.12.0 lacks this script
             await self._module("queue.job_lookup").find_queue(conn, [queue.name], later, "export")
         await self._module("worker.upkeep.permissions").refused_commands(queue)

@@ -100,7 +100,7 @@ class Burst:
 
     async def _send(self, calls: Sequence[PreparedCall[Any]], batch: Batch) -> Sequence[Verdict]:
         conn = await self._connect()
-        await conn._require_no_eviction()
+        await conn.link.require_no_eviction()
         self._require_safe_resend(calls)
         sent_at = now()
         try:

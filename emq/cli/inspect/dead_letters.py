@@ -14,7 +14,8 @@ from ...monitoring.previews import Previews
 from ...queue.calls import read_arguments
 from ...queue.connector import Connector
 from ...queue.lane_names import read_name
-from ...queue.search import DeadGroup, DeadSummary, Search, Selection
+from ...queue.search import DeadGroup, DeadSummary, Search
+from ...queue.selection import Selection
 from ...queue.views import DeadLetter
 from ..shell import (
     DEFAULT_URL,

@@ -250,7 +250,7 @@ async def _samples(conn: Connector, queue: str) -> AsyncIterator[dict[str, Any]]
         old_counts, old_at = counts, now
         depths = sorted((await Lanes(conn, queue).depths()).items(), key=lambda lane: (-lane[1], lane[0]))
         deepest = dict(depths[:MAX_LANES_SHOWN])
-        names = await names_of_lanes(conn.queue(queue), deepest)
+        names = await names_of_lanes(conn, queue, deepest)
         yield {
             "queue": queue,
             "paused": await admin.paused(),

@@ -25,6 +25,7 @@ from ...queue.admin import Admin
 from ...queue.connector import Connector
 from ...queue.dead_letter_log import task_name
 from ...queue.declarations import tasks_of_lanes
+from ...queue.lane_report import LaneReport
 from ...queue.repeats import Repeat
 from ...queue.views import LaneRow
 from ..operate import cancel_repeat, run_repeat
@@ -56,7 +57,7 @@ def lanes(
     async def read(conn: Connector) -> tuple[list[LaneRow], dict[str, str]]:
         if lane:
             await warn_of_unused_lane(conn, queue, lane)
-            found = [await Admin(conn, queue)._lane_row(lane)]
+            found = [await LaneReport(conn, queue).row(lane)]
         else:
             found = await Admin(conn, queue).browse_lanes(number + 1, offset=offset)
         return found, await tasks_of_lanes(conn.queue(queue), [row.group for row in found])

@@ -8,7 +8,8 @@ from urllib.parse import quote
 
 from ...monitoring.display import format_count, lane_name, text
 from ...monitoring.work_names import work_name
-from ...queue.search import DeadGroup, DeadLane, DeadSummary, Selection
+from ...queue.search import DeadGroup, DeadLane, DeadSummary
+from ...queue.selection import Selection
 from ...queue.settling import ERROR_LENGTH
 from ...queue.views import DeadLetter
 from ..markup import (

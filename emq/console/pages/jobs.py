@@ -12,7 +12,7 @@ from ...monitoring.fleet import CANCELLED_RUN_NOTE, Start
 from ...monitoring.previews import Excerpt
 from ...monitoring.work_names import work_name
 from ...queue.dead_letter_log import task_name
-from ...queue.search import Selection
+from ...queue.selection import Selection
 from ...queue.settling import ERROR_LENGTH
 from ...queue.task_jobs import TaskJobs
 from ...queue.views import JobRow, State, history

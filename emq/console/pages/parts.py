@@ -19,7 +19,7 @@ from ...monitoring.journal import Run
 from ...monitoring.work_names import work_name
 from ...queue.calls import split_call
 from ...queue.lane_names import read_name
-from ...queue.search import Selection
+from ...queue.selection import Selection
 from ...queue.views import DeadLetter, Failure, JobRow, LaneRow
 from ..markup import (
     Html,

@@ -11,7 +11,7 @@ from ...monitoring.display import format_age, format_count, format_rate
 from ...monitoring.facts import Snapshot
 from ...monitoring.findings import Finding, Kind
 from ...monitoring.status import Status
-from ...queue.search import Selection
+from ...queue.selection import Selection
 from ...queue.views import LaneRow
 from ..history import History
 from ..markup import (

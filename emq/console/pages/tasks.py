@@ -9,7 +9,7 @@ from urllib.parse import urlencode
 from ...monitoring.display import NO_RUNS, format_duration, text
 from ...monitoring.journal import HOUR_MS, TaskRow
 from ...monitoring.work_names import work_name
-from ...queue.search import Selection
+from ...queue.selection import Selection
 from ..markup import Content, Html, Points, ago, chart, join, sparkline, table, tag
 from ..paging import Pager
 from .parts import last_run, list_url, queue_link, task_link

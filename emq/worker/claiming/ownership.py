@@ -15,11 +15,10 @@ import math
 import time
 from collections.abc import Callable, Sequence
 
-from ...connection.resp import checked
+from ...connection.resp import checked, parse_scores
 from ...errors import EmqError, NotSent, ServerRefused, Uncertain
 from ...ids import created_ms, is_valid
 from ...keys import Keyspace
-from ...queue.admin import parse_scores
 from ...queue.dead_letter_log import task_name
 from ...queue.projects import ANY_PROJECT_VARIABLE, Project
 from ...queue.queue import Queue

@@ -103,7 +103,7 @@ async def test_recount_repairs_the_ring_and_in_flight_counts(lanes: emq.Lanes, m
 async def test_recount_handles_more_lanes_than_fit_in_one_step(
     lanes: emq.Lanes, make: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("emq.queue.lanes._RECOUNT_SCAN_COUNT", 50)
+    monkeypatch.setattr("emq.queue.recount._SCAN_COUNT", 50)
     groups = [emq.group("PLR", number) for number in range(300)]
     await lanes.enqueue_many([(group, id, b"") for group, id in zip(groups, ids(300), strict=True)])
     await make.conn.command("DEL", make.keys.ring)

@@ -22,7 +22,7 @@ WEEK_MS = 7 * 86_400_000
 
 @pytest.fixture(autouse=True)
 def small_steps(monkeypatch):
-    for name in ("search.STEP_JOBS", "search.STEP_SETS", "task_jobs.STEP_CHANGES"):
+    for name in ("labels.STEP_JOBS", "search.STEP_JOBS", "search.STEP_SETS", "task_jobs.STEP_CHANGES"):
         monkeypatch.setattr(f"emq.queue.{name}", 2)
     monkeypatch.setattr(task_jobs, "RETURN_WAIT_S", 0)
 

@@ -9,7 +9,7 @@ import pytest
 import emq
 from emq import console
 from emq.django.calls import Call
-from emq.queue import dead_letters, search
+from emq.queue import dead_index, dead_letters, labels, search
 from emq.queue.lane_names import spell_lane
 from tests.emq.control.command import lines
 from tests.emq.control.console import call, forms, get, press, words
@@ -128,7 +128,7 @@ async def test_a_page_of_one_lane_has_no_button_that_reaches_another(conn, jobs,
 
 
 async def test_python_lists_and_requeues_one_lane(jobs, letters, monkeypatch):
-    for module in (search, dead_letters):
+    for module in (dead_index, labels, search, dead_letters):
         monkeypatch.setattr(module, "STEP_JOBS", 2)
     ids = await fail_in(jobs, 0, "bolt", "bolt", "bolt", "bolt", 0, 0, emq.group("CUS", 0))
 

@@ -14,7 +14,9 @@ from emq.django.calls import Call
 from emq.keys import Keyspace
 from emq.queue import search
 from emq.queue.declarations import Declarations, Limit, Rate
-from emq.queue.search import NO_TASK, Search, Selection, error_kind
+from emq.queue.labels import NO_TASK
+from emq.queue.search import Search
+from emq.queue.selection import Selection, error_kind
 from tests.emq.control.command import lines
 from tests.emq.control.console import HOSTILE, call, fail, forms, get, press
 
@@ -23,7 +25,8 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture(autouse=True)
 def small_steps(monkeypatch):
-    monkeypatch.setattr(search, "STEP_JOBS", 3)
+    for module in ("dead_index", "labels", "search"):
+        monkeypatch.setattr(f"emq.queue.{module}.STEP_JOBS", 3)
 
 
 @pytest.fixture

@@ -12,7 +12,9 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from emq.queue import task_jobs
-from emq.queue.search import NO_TASK, Search, Selection
+from emq.queue.labels import NO_TASK
+from emq.queue.search import Search
+from emq.queue.selection import Selection
 
 ROOT, CHILD, END = emq.mint_many("JOB", 3)
 

@@ -8,6 +8,7 @@ import re
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
+from types import SimpleNamespace
 from typing import Any, cast
 
 import hiredis
@@ -78,7 +79,8 @@ class Recorder:
 
     def __init__(self, reply: Any) -> None:
         self.reply = reply
-        self.remember_ms = self._database = 0
+        self.remember_ms = 0
+        self.link = SimpleNamespace(database=0)
         self.there: dict[tuple[Any, ...], Any] = {}
         self.outboxes: dict[str, bytes] = {}
         self.sent: list[tuple[str, Sequence[str], Sequence[Any]]] = []

@@ -38,7 +38,7 @@ async def test_reprs_name_the_queue_and_server_without_the_password(valkey_url: 
         assert repr(mail.events) == f"<Events of mail on {here}>"
         assert repr(emq.Worker(mail, handle)) == "<Worker of mail, 0 jobs held>"
         assert repr(LeaseKeeper(conn.url, "mail")) == "<LeaseKeeper of mail, 0 leases>"
-        assert repr(conn._node) == f"<NodeKeeper of node {process_minter().node}>"
+        assert repr(conn.link._node) == f"<NodeKeeper of node {process_minter().node}>"
     assert repr(conn) == f"<Connector to {here}, closed>"
 
 

@@ -118,7 +118,7 @@ async def test_a_server_that_stops_answering_is_still_refused(own_real_server):
     async with emq.connect(own_real_server.url) as conn:
         own_real_server.kill()
         with pytest.raises(emq.NotSent, match=REMEDY):
-            await conn._require_no_eviction()
+            await conn.link.require_no_eviction()
 
 
 def test_django_refuses_to_send_until_the_policy_is_corrected(own_real_server, queue):

@@ -285,7 +285,7 @@ async def test_forked_child_neither_uses_nor_releases_the_node_id_of_its_parent(
         child = os.fork()
         if child == 0:
             try:
-                asyncio.run(conn._node.release())  # type: ignore[union-attr]
+                asyncio.run(conn.link._node.release())  # type: ignore[union-attr]
                 os.write(writer, emq.mint("JOB").encode())
             finally:
                 os._exit(0)

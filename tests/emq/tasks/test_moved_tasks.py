@@ -175,7 +175,7 @@ async def test_the_timeout_of_result_covers_the_search(deploy, queue, monkeypatc
         monkeypatch.setattr("emq.outbox.tracking.now", lambda: now() + HOUR)
         raise NotInQueue
 
-    monkeypatch.setattr(emq.Queue, "_result", use_up_an_hour)
+    monkeypatch.setattr("emq.outbox.tracking.wait_for_result", use_up_an_hour)
     monkeypatch.setattr("emq.outbox.tracking.find_queue", hang)
     handle = deploy(queue, f"{queue}.old").async_handle(emq.mint("JOB"))
 
