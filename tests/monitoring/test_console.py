@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import os
+import re
 import socket
 from datetime import UTC, datetime, timedelta
 
@@ -13,7 +14,7 @@ import pytest
 import emq
 from codemojex.config.settings import Settings
 from codemojex.monitoring.console.charts import charts
-from codemojex.monitoring.console.games import game
+from codemojex.monitoring.console.guesses import guess_table
 from codemojex.monitoring.console.pages import GamePages
 from codemojex.monitoring.queries import reports
 from codemojex.play.admission import enqueued, updates
@@ -21,7 +22,7 @@ from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import open_store
 from emq import console
 from emq.console.routing import Failed
-from tests.emq.control.console import ask, forms, get, press
+from tests.emq.control.console import ask, forms, get, press, words
 from tests.play.makers import ADA, FAR, NEAR, SECRET, T0, open_table
 from tests.support.forks import Program
 from tests.support.waiting import until
@@ -62,6 +63,10 @@ async def test_console_shows_pending_work_traces_a_guess_and_runs_operator_actio
         assert [(await get(site, path, id="9" * 30)).status for path in ("games", "guesses")] == [404, 200]
         assert "over" in await press(site, "games", "end", {"id": number})
         assert isinstance(await press(site, "games", "end", {"id": number}), Failed)
+        assert "Outcome given up" in words(ended := await get(site, "games", id=number))
+        assert not {*SECRET} & {*ended.body}
+        assert (await get(site, "games", id="404")).status == 404
+        assert "Admitted" in (await get(site, "guesses", id=f'"{scored.id}"')).body
         assert "No games in progress" in (await get(site, "games")).body
     await store.aclose()
 
@@ -86,12 +91,13 @@ async def test_drop_and_replay_apply_only_to_what_the_health_page_showed(sqlite_
         assert [isinstance(answer, Failed) for answer in answers] == [False, True]
     assert [each.update_id for each in await store.read(lambda tx: reports.poisoned_updates(tx, 9))] == [2]
     assert [each.notices for each in await store.read(lambda tx: reports.waiting_chats(tx, 9))] == [1]
+    assert re.findall(r">(pending|dropped)<", (await get(site, "guesses")).body) == ["pending", "dropped"]
     await store.aclose()
 
 
 @pytest.mark.parametrize("count", [50, 51])
 def test_truncated_list_is_marked_as_truncated(count: int) -> None:
-    page = game(1, None, [reports.GuessTimes("JOB", 1, 1, T0, T0, T0, T0)] * count)
+    page = guess_table([reports.GuessTimes("JOB", 1, 1, T0, T0, T0, T0)] * count)
     assert page.count(">JOB<") == 50
     assert ("Showing the first 50" in page) is (count > 50)
 

@@ -54,6 +54,36 @@ async def test_the_box_finds_a_player_by_name_username_or_id_and_names_stay_text
         assert not any(text in body for text in ("<script", "\x1b", "\u202e"))
 
 
+async def test_a_number_that_is_nobodys_id_is_searched_as_a_name(site, store):
+    await store.transact(lambda tx: upsert_player(tx, Person(77, "2048"), T0))
+
+    assert "/players?id=77" in (await get(site, "players", name="2048")).body
+
+
+async def test_players_can_be_looked_up_while_the_queue_server_is_stopped(site):
+    site.known.conn = None
+
+    pages = [await get(site, "players"), await get(site, "players", id=str(ADA.id))]
+
+    assert [(page.status, "queue cannot be read" in page.body, forms(page)) for page in pages] == [
+        (200, True, [])
+    ] * 2
+    assert "Ada Lovelace" in words(pages[1])
+
+
+async def test_a_paused_players_guess_is_not_reported_as_overdue(site, store, queue, monkeypatch):
+    monkeypatch.setattr("codemojex.monitoring.probe.CACHE_TTL_S", 0)
+    await (await open_table(store)).guess()
+    lanes = GuessLanes(site.known.conn, queue)
+    await lanes.pause(404)
+    assert "a guess has waited" in (await get(site, "health")).body
+
+    await lanes.pause(ADA.id)
+
+    page = await get(site, "health")
+    assert ("a guess has waited" in page.body, "paused players" in page.body) == (False, True)
+
+
 async def test_only_a_known_player_is_paused_and_only_from_the_state_that_was_shown(site, queue):
     lanes, ada = GuessLanes(site.known.conn, queue), str(ADA.id)
     assert forms(await get(site, "players")) == []
@@ -79,7 +109,6 @@ async def test_only_a_known_player_is_paused_and_only_from_the_state_that_was_sh
 async def test_an_id_is_one_lookup_and_a_refresh_neither_searches_nor_counts(site, store):
     for id in (str(ADA.id), "404"):
         with sent_by(store) as sent:
-            await get(site, "players", name=id)
             await get(site, "players", id=id)
         queries = [(sql, values) for sql, values in sent if sql.startswith("SELECT")]
         assert sum("FROM players" in sql for sql, _ in queries) == 1

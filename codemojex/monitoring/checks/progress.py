@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from datetime import datetime, timedelta
 
 from sqlalchemy import Connection, select
@@ -31,12 +32,15 @@ def _wait_finding(name: str, subject: str, wait: timedelta, fix: str) -> Finding
     return Finding(name, Level.FAILED, f"{subject} for {format_age(wait // timedelta(milliseconds=1))}", fix)
 
 
-def check_oldest_guesses(tx: Connection, now: datetime) -> list[Finding]:
+def check_oldest_guesses(tx: Connection, now: datetime, paused: Collection[int] = ()) -> list[Finding]:
     """Report whether the oldest guesses have waited too long for a score or a result, at a cost that no backlog raises.
 
-    Other messages are left out, because a large broadcast is pending for hours by design.
+    Other messages are left out, because a large broadcast is pending for hours by design. The guesses of ``paused``
+    players are skipped until they are scored, because they are meant to wait.
     """
     query = select(guesses.c.admitted_at, guesses.c.scored_at).where(is_waiting()).order_by(guesses.c.id)
+    if paused:
+        query = query.where(guesses.c.scored_at.is_not(None) | guesses.c.player_id.not_in(paused))
     rows = tx.execute(query.limit(_SAMPLE_SIZE)).all()
     unscored_since = min((row.admitted_at for row in rows if row.scored_at is None), default=now)
     pending_since = min((row.scored_at for row in rows if row.scored_at), default=now)

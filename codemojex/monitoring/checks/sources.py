@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import math
 import time
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from enum import Flag, auto
+from functools import partial
 from typing import Any, Generic, TypeVar
 
 from sqlalchemy import Connection
@@ -30,6 +32,7 @@ T = TypeVar("T")
 Findings = Sequence[Finding]
 
 _PUBLIC_INTERVAL_S = 60.0
+_PAUSES_TIMEOUT_S = 1.0
 _BACKUP_DISK_HUNG_AFTER_S = 300.0
 _QUEUE_FIX = (
     "start the queue server, or check its memory and REDIS_URL; guesses are saved and scored afterwards"
@@ -155,6 +158,21 @@ def _judge_queue_status(target: Target, probe: Probe[Status | None]) -> Findings
     return findings
 
 
+async def _read_backlog(target: Target) -> Findings:
+    """Check the oldest guesses. The queue is asked who is paused only if a guess is overdue."""
+    guesses, messages = await target.read(check_oldest_guesses)
+    paused: list[int] = []
+    if guesses.is_problem and target.lanes:
+        with contextlib.suppress(emq.EmqError, TimeoutError):  # the queue's own check reports the error
+            paused = await asyncio.wait_for(target.lanes.paused(), _PAUSES_TIMEOUT_S)
+    if paused:
+        guesses, messages = await target.read(partial(check_oldest_guesses, paused=paused))
+        if not guesses.is_problem:
+            seen = "only the guesses of paused players are waiting; see `codemojex player paused`"
+            guesses = Finding(guesses.what, Level.NOTE, seen)
+    return [guesses, messages]
+
+
 async def _read_outcomes(target: Target) -> Findings:
     now = target.clock() if target.clock else await target.read(lambda _, now: now)
     if target.bot_findings:
@@ -178,7 +196,7 @@ COMMITS = Source(Needs.DATABASE, database.try_commit, database.judge_commit)
 INDEXES = _query(lambda tx, _: index_findings(tx))
 UNIQUE_INDEXES = _query(lambda tx, _: index_findings(tx, only_unique=True))
 DATA = _query(data_findings)
-BACKLOG = _query(check_oldest_guesses)
+BACKLOG = Source(Needs.DATABASE, _read_backlog, _judge_query)
 PUBLISHED = _query(lambda tx, now: [*bot_findings.read(tx, now, bot_findings.PUBLIC_CHECKS).values()])
 ROLES = Source(Needs.DATABASE, lambda target: target.read(lambda tx, _: read_roles(tx)), _judge_roles)
 QUEUE = Source(Needs.QUEUE, _read_paused_queues, _judge_queue)

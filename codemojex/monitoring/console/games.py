@@ -7,15 +7,17 @@ from collections.abc import Sequence
 import emq
 from codemojex.config.settings import Settings
 from codemojex.monitoring.console.guesses import guess_table
-from codemojex.monitoring.console.parts import FETCH_LIMIT, capped_table, game_link, unix_ms
+from codemojex.monitoring.console.parts import FETCH_LIMIT, capped_table, game_link, player_link, unix_ms
 from codemojex.monitoring.queries import reports
-from codemojex.monitoring.queries.reports import GuessTimes, OpenGame
+from codemojex.monitoring.queries.reports import FinishedGame, GuessTimes, OpenGame
 from codemojex.play.lifecycle.votes import end
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.clock import SharedClock
 from codemojex.store.engine import Store
 from emq.console.markup import Content, Html, ago, button, definition_list, join, tag
-from emq.console.routing import Answer, Failed, Page, Request
+from emq.console.routing import Answer, Failed, Page, Request, not_found
+
+_OUTCOMES = {"clock": "out of time", "gave_up": "given up, or ended by an operator"}
 
 
 async def answer(store: Store, settings: Settings, request: Request) -> Answer:
@@ -31,10 +33,17 @@ async def answer(store: Store, settings: Settings, request: Request) -> Answer:
             if ending is None
             else "The game is over. Its players will be notified."
         )
-    open_games, times = await store.read(
-        lambda tx: (reports.open_games(tx, 1, number), reports.latest_guesses(tx, FETCH_LIMIT, number))
+    found, times = await store.read(
+        lambda tx: (
+            next(iter(reports.open_games(tx, 1, number)), None) or reports.finished_game(tx, number),
+            reports.latest_guesses(tx, FETCH_LIMIT, number),
+        )
     )
-    return Page(f"Game {number}", game(number, open_games[0] if open_games else None, times))
+    if found is None:
+        return not_found(
+            f"There is no game {request.query['id']} in this database. Retention may have deleted it."
+        )
+    return Page(f"Game {number}", game(number, found, times))
 
 
 def games(open_games: Sequence[OpenGame]) -> Html:
@@ -55,28 +64,30 @@ def games(open_games: Sequence[OpenGame]) -> Html:
     return capped_table(columns, rows, "No games in progress.")
 
 
-def game(number: int, open_game: OpenGame | None, times: Sequence[GuessTimes]) -> Html:
+def game(number: int, found: OpenGame | FinishedGame, times: Sequence[GuessTimes]) -> Html:
     """Render one game and the timing of its guesses."""
     confirmation = "End this game? Its players will see the code, and get no points for it."
-    facts: list[tuple[str, Content]] = (
-        [
-            ("Room", open_game.room),
-            ("Level", open_game.level),
-            ("Mode", open_game.mode),
-            ("Guesses", f"{open_game.guesses:,}"),
-            ("Opened", ago(unix_ms(open_game.opened_at))),
-            ("Closes", ago(unix_ms(open_game.closes_at))),
-        ]
-        if open_game
-        else [("State", "not in progress")]
+    end_form = tag(
+        "form", button("End", "end", confirm=confirmation, class_="bad"), method="post", class_="bar"
     )
-    return join(
-        [
-            tag("h1", f"Game {number}"),
-            tag("form", button("End", "end", confirm=confirmation, class_="bad"), method="post", class_="bar")
-            if open_game and open_game.room != RoomKind.DAILY
-            else None,
-            definition_list(facts),
-            guess_table(times),
+    facts: list[tuple[str, Content]] = [
+        ("Level", found.level),
+        ("Mode", found.mode),
+        ("Opened", ago(unix_ms(found.opened_at))),
+    ]
+    if isinstance(found, OpenGame):
+        facts += [
+            ("Room", found.room),
+            ("Guesses", f"{found.guesses:,}"),
+            ("Closes", ago(unix_ms(found.closes_at))),
         ]
+    else:
+        facts += [
+            ("Ended", ago(unix_ms(found.closed_at))),
+            ("Outcome", _OUTCOMES.get(found.reason, found.reason.replace("_", " "))),
+            ("Winner", found.winner_id and player_link(found.winner_id)),
+        ]
+    can_end = isinstance(found, OpenGame) and found.room != RoomKind.DAILY
+    return join(
+        tag("h1", f"Game {number}"), end_form if can_end else None, definition_list(facts), guess_table(times)
     )

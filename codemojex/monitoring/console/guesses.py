@@ -22,11 +22,12 @@ from emq.console.markup import Content, Html, ago, join, table, tag
 from emq.console.routing import Answer, Page, Request
 from emq.ids import is_valid
 from emq.monitoring.display import format_age
+from emq.queue.search import extract_job_id
 
 
 async def answer(store: Store, settings: Settings, request: Request) -> Answer:
     """Answer a request for the newest guesses, or for one guess (``id``)."""
-    id = request.query.get("id", "").strip()
+    id = extract_job_id(request.query.get("id", ""))
     if id:
         steps = await store.read(lambda tx: reports.trace_guess(tx, id)) if is_valid(id) else []
         return Page(id, trace(id, steps, settings.guess_queue if settings.guess_shards == 1 else ""))
@@ -38,6 +39,14 @@ def _latency_cell(guess: GuessTimes, at: datetime | None) -> Content:
     return tag("em", "pending") if at is None else format_age(age_ms(guess.admitted_at, at))
 
 
+def _reply_cell(guess: GuessTimes) -> Content:
+    if guess.in_app:
+        return tag("em", "in the app")
+    if guess.dropped_at and not guess.told_at:
+        return tag("em", "dropped", class_="bad")
+    return _latency_cell(guess, guess.told_at)
+
+
 def guess_table(times: Sequence[GuessTimes]) -> Html:
     """Render guesses with their latency from admission to each stage."""
     rows = [
@@ -47,7 +56,7 @@ def guess_table(times: Sequence[GuessTimes]) -> Html:
             game_link(guess.game_id),
             ago(unix_ms(guess.admitted_at)),
             _latency_cell(guess, guess.scored_at),
-            tag("em", "in the app") if guess.in_app else _latency_cell(guess, guess.told_at),
+            _reply_cell(guess),
         )
         for guess in times
     ]

@@ -19,12 +19,15 @@ from codemojex.monitoring.queries.player_lookup import FoundPlayer, find_players
 from codemojex.monitoring.queries.reports import GuessProgress, player_guesses
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store
-from emq import NotSent
+from emq import EmqError, NotSent
 from emq.console.history import History
 from emq.console.markup import Content, Html, ago, button, definition_list, join, row_form, table, tag
 from emq.console.once import once
 from emq.console.routing import Answer, Failed, Page, Request, redirect
+from emq.errors import reason_of
 from emq.monitoring.display import format_age
+
+Facts = list[tuple[str, Content]]
 
 
 class PlayerPages:
@@ -41,13 +44,18 @@ class PlayerPages:
         if "id" in request.query:
             return await self._player(request.query["id"])
         if name := request.query.get("name", "").strip():
-            if id := parse_id(name):
-                return redirect(f"/players?id={id}")
+            if player := await self._get(name):  # a number that is nobody's ID may be a name
+                return redirect(f"/players?id={player.id}")
             matches = await once("matches", request, partial(self._search, name))
             return Page("Players", join(_header("Players", name), matches), live=False)
-        lanes = await self._lanes()
-        rows = [(player_link(id), await lanes.waiting(id), _resume_form(id)) for id in await lanes.paused()]
-        paused = table(("Player", "Waiting guesses", ""), rows, "No players are paused.")
+        try:
+            lanes = await self._lanes()
+            rows = [
+                (player_link(id), await lanes.waiting(id), _resume_form(id)) for id in await lanes.paused()
+            ]
+            paused = table(("Player", "Waiting guesses", ""), rows, "No players are paused.")
+        except EmqError as error:  # the search needs only the database
+            paused = _outage_note(error)
         return Page("Players", join(_header("Players"), tag("section", tag("h2", "Paused"), paused)))
 
     async def _search(self, name: str) -> Html:
@@ -66,11 +74,14 @@ class PlayerPages:
             message = tag("p", f"There is no player with the ID {id_text}.", class_="empty")
             return Page("Not found", join(_header("Players", id_text), message), 404)
         guesses = await self._store.read(lambda tx: player_guesses(tx, player.id, FETCH_LIMIT))
-        lanes = await self._lanes()
-        body = _player_page(
-            player, player.id in await lanes.paused(), await lanes.waiting(player.id), guesses
-        )
-        return Page(f"Player {player.id}", body)
+        try:
+            lanes = await self._lanes()
+            facts, control = _scoring(
+                player.id, player.id in await lanes.paused(), await lanes.waiting(player.id)
+            )
+        except EmqError as error:
+            facts, control = [], _outage_note(error)
+        return Page(f"Player {player.id}", _player_page(player, facts, control, guesses))
 
     async def _act(self, action: str, id_text: str) -> str:
         # A paused ID may belong to nobody, because its player can delete their data. It can still be resumed.
@@ -104,19 +115,34 @@ def _header(title: Content, query: str = "") -> Html:
     return tag("header", tag("h1", title), form, class_="title")
 
 
-def _player_page(
-    player: FoundPlayer, is_paused: bool, waiting: int, guesses: Sequence[GuessProgress]
-) -> Html:
-    facts: list[tuple[str, Content]] = [
-        ("ID", str(player.id)),
-        ("Username", _username(player)),
-        ("Last seen", ago(unix_ms(player.seen_at))),
-        ("Banned", ago(unix_ms(player.banned_at))),
+def _outage_note(error: EmqError) -> Html:
+    return tag(
+        "p", f"Pauses cannot be shown, because the queue cannot be read: {reason_of(error)}", class_="note"
+    )
+
+
+def _scoring(id: int, is_paused: bool, waiting: int) -> tuple[Facts, Html]:
+    """Return what the queue knows about a player, and the form that pauses or resumes them."""
+    facts: Facts = [
         ("Scoring", tag("em", "paused") if is_paused else "active"),
         ("Waiting guesses", f"{waiting:,}"),
     ]
     question = "Pause this player? Their guesses are accepted, but not scored until you resume."
-    pause_form = row_form(button("Pause", "pause", confirm=question), player=player.id)
+    return facts, _resume_form(id) if is_paused else row_form(
+        button("Pause", "pause", confirm=question), player=id
+    )
+
+
+def _player_page(
+    player: FoundPlayer, scoring: Facts, control: Html, guesses: Sequence[GuessProgress]
+) -> Html:
+    facts: Facts = [
+        ("ID", str(player.id)),
+        ("Username", _username(player)),
+        ("Last seen", ago(unix_ms(player.seen_at))),
+        ("Banned", ago(unix_ms(player.banned_at))),
+        *scoring,
+    ]
     rows = [
         (
             guess_link(guess.id),
@@ -132,7 +158,7 @@ def _player_page(
     return join(
         _header(_name(player)),
         definition_list(facts),
-        _resume_form(player.id) if is_paused else pause_form,
+        control,
         tag("section", tag("h2", "Recent guesses"), capped_table(columns, rows, "No stored guesses.")),
     )
 

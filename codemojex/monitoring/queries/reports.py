@@ -46,6 +46,18 @@ class OpenGame:
 
 
 @dataclass(frozen=True, slots=True)
+class FinishedGame:
+    """A game that has ended. ``reason`` is the stored one, such as ``cracked``."""
+
+    level: str
+    mode: str
+    opened_at: datetime
+    closed_at: datetime
+    reason: str
+    winner_id: int | None
+
+
+@dataclass(frozen=True, slots=True)
 class WaitingChat:
     """A chat with pending notices. ``tried`` is the highest number of send attempts among them."""
 
@@ -82,6 +94,7 @@ class GuessTimes:
 
     Attributes:
         in_app: the guess was made in the Mini App, so ``told_at`` is not the time of a chat reply.
+        dropped_at: when its reply was discarded, or failed permanently.
     """
 
     id: str
@@ -92,6 +105,7 @@ class GuessTimes:
     scored_at: datetime | None
     told_at: datetime | None
     in_app: bool = False
+    dropped_at: datetime | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -186,6 +200,13 @@ def open_games(tx: Connection, limit: int, game_id: int | None = None) -> list[O
     return [OpenGame(*row) for row in tx.execute(query.order_by(games.c.id.desc()).limit(limit))]
 
 
+def finished_game(tx: Connection, game_id: int) -> FinishedGame | None:
+    """Return how a game has ended, or None if it is open or unknown."""
+    query = select(*games.c["level", "mode", "opened_at", "closed_at", "closed_reason", "winner_id"])
+    row = tx.execute(query.where(games.c.id == game_id, games.c.closed_at.is_not(None))).one_or_none()
+    return None if row is None else FinishedGame(*row)
+
+
 def waiting_chats(tx: Connection, limit: int) -> list[WaitingChat]:
     """Return the chats with pending notices, longest wait first."""
     since = func.min(notices.c.created_at)
@@ -213,7 +234,9 @@ def poisoned_updates(tx: Connection, limit: int) -> list[PoisonedUpdate]:
 def latest_guesses(tx: Connection, limit: int, game_id: int | None = None) -> list[GuessTimes]:
     """Return the guesses of all games or of one game, newest first."""
     stages = guesses.c.admitted_at, guesses.c.enqueued_at, guesses.c.scored_at, guesses.c.told_at
-    query = select(guesses.c.id, guesses.c.game_id, guesses.c.player_id, *stages, guesses.c.in_app)
+    query = select(
+        guesses.c.id, guesses.c.game_id, guesses.c.player_id, *stages, *guesses.c["in_app", "dropped_at"]
+    )
     if game_id is not None:
         query = query.where(guesses.c.game_id == game_id)
     sort_column = guesses.c.id if game_id is None else guesses.c.ordinal
