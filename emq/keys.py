@@ -57,9 +57,9 @@ class Keyspace:
 
     __slots__ = (
         "active", "base", "cancels", "cron", "dead", "deaths", "declarations", "declared", "events", "gactive",
-        "glimit", "gordered", "grate", "groups", "gweight", "hooks", "journal", "lanes", "meta", "outbox", "own_wake",
-        "parents", "paused", "pending", "poison", "projects", "queue", "repeat", "resting", "ring", "row", "schedule",
-        "schedule_owners", "signal_details", "stopping", "turn", "wake",
+        "glimit", "gnames", "gordered", "grate", "groups", "gweight", "hooks", "journal", "lanes", "meta", "outbox",
+        "own_wake", "parents", "paused", "pending", "poison", "projects", "queue", "repeat", "resting", "ring", "row",
+        "schedule", "schedule_owners", "signal_details", "stopping", "turn", "wake",
     )  # fmt: skip
 
     def __init__(self, queue: str) -> None:
@@ -92,6 +92,7 @@ class Keyspace:
         self.stopping: str = base + "stopping"
         self.gweight: str = base + "gweight"
         self.gordered: str = base + "gordered"
+        self.gnames: str = base + "gnames"
         self.grate: str = base + "grate"
         self.groups: str = base + "groups"
         self.turn: str = base + "turn"

@@ -7,21 +7,26 @@ KEYS   1 glimit   hash    group -> concurrency limit
 ARGV   1 group    string  branded id
        2 limit    int     1 or more
        3 ordered  int     1 to make later jobs wait for an earlier one that is scheduled, or 0
+       4 name     string  the lane's name, or ''
 BUILT  g:<group>:pending zset waiting jobs of a lane
        gactive      hash    group -> jobs in flight
        paused       set     paused groups
        wake:emq     list    one token if a worker has something to do
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        gordered     hash    ordered group -> the scheduled job that blocks its lane
+       grate      hash    group -> rate limit
+       gweight    hash    group -> jobs per turn
+       gnames     hash    group -> name, while the lane has a setting
 REPLY  1                  limited
        EMQARG             limit is malformed
 FULL   runs: it serves existing work
 ]]
 local glimit, ring, base = KEYS[1], KEYS[2], KEYS[3]
-local group, limit, ordered = ARGV[1], ARGV[2], ARGV[3]
+local group, limit, ordered, name = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 -- include: number
 -- include: reopen
+-- include: lane_name
 
 limit = positive(limit)
 if not limit then
@@ -45,4 +50,5 @@ if in_flight >= limit then
 else
   reopen_lane(base, group, in_flight)
 end
+update_lane_name(base, group, name)
 return 1

@@ -11,6 +11,9 @@ BUILT  g:<group>:pending zset the lane, by its name
        ring       list    groups that can be served
        wake:emq   list    one token when the lane enters the ring
        wake       list    the same for EchoMQ's consumers, for each lane that enters the ring
+       grate      hash    group -> rate limit
+       gweight    hash    group -> jobs per turn
+       gnames     hash    group -> name, while the lane has a setting
 REPLY  1                  resumed
        0                  it was not paused
 FULL   runs: it serves existing work
@@ -19,6 +22,7 @@ local paused, lane, base = KEYS[1], KEYS[2], KEYS[3]
 local group = ARGV[1]
 
 -- include: reopen
+-- include: lane_name
 
 redis.call('SCARD', paused) -- fail on a wrong type before any write
 -- include: ignore_full
@@ -29,4 +33,5 @@ reopen_lane(base, group, nil, true)
 if redis.call('SREM', paused, group) == 0 then
   return 0
 end
+update_lane_name(base, group)
 return 1

@@ -12,6 +12,9 @@ BUILT  g:<group>:pending zset waiting jobs of a lane
        wake:emq     list    one token if a worker has something to do
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        gordered     hash    ordered group -> the scheduled job that blocks its lane
+       grate      hash    group -> rate limit
+       gweight    hash    group -> jobs per turn
+       gnames     hash    group -> name, while the lane has a setting
 REPLY  1                  the limit was removed
        0                  it had no limit
 FULL   runs: it serves existing work
@@ -20,6 +23,7 @@ local glimit, lane, base = KEYS[1], KEYS[2], KEYS[3]
 local group = ARGV[1]
 
 -- include: reopen
+-- include: lane_name
 
 redis.call('ZCARD', lane) -- fail on a wrong type before any write
 redis.call('HLEN', glimit) -- fail on a wrong type before any write
@@ -31,4 +35,5 @@ redis.call('HDEL', base .. 'gordered', group)
 if redis.call('HDEL', glimit, group) == 0 then
   return 0
 end
+update_lane_name(base, group)
 return 1

@@ -8,6 +8,7 @@ ARGV   1 group    string  branded id; '' is the whole queue
        2 jobs     int     0 removes the limit
        3 period   int     ms, a day at most
        4 mode     string  'keep' still counts a lane's earlier claims; anything else forgets them if the rate changes
+       5 name     string  the lane's name, or ''
 BUILT  taken      string  recent claims
        taken:<group> string the same for a lane
        resting    zset    lanes that are waiting for their rate limit
@@ -18,15 +19,18 @@ BUILT  taken      string  recent claims
        ring       list    groups that can be served
        wake:emq   list    one token, since more may be claimed now
        wake       list    the same for EchoMQ's consumers, when the lane enters the ring
+       gweight    hash    group -> jobs per turn
+       gnames     hash    group -> name, while the lane has a setting
 REPLY  1                  set, or unchanged
        EMQARG             jobs or period is malformed
 FULL   runs: it serves existing work
 ]]
 local meta, grate, base = KEYS[1], KEYS[2], KEYS[3]
-local group, jobs, period, mode = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local group, jobs, period, mode, name = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
 
 -- include: number
 -- include: reopen
+-- include: lane_name
 
 jobs, period = whole(jobs), positive(period)
 if not jobs or not period or period > 86400000 then
@@ -72,6 +76,7 @@ else
   end
   redis.call('ZREM', base .. 'resting', group)
   reopen_lane(base, group)
+  update_lane_name(base, group, name)
 end
 wake(base)
 return 1

@@ -15,13 +15,20 @@ import typer
 from ..errors import EmqError, Gone, WrongState
 from ..ids import is_valid
 from ..keys import Keyspace
-from ..monitoring.display import describe_lane, format_count, lane_name, text
+from ..monitoring.display import (
+    DECLARED_REPEAT_ADVICE,
+    describe_lane,
+    describe_scope,
+    format_count,
+    lane_name,
+    text,
+)
 from ..monitoring.fleet import describe_extra_run, removal_caveats
 from ..queue import task_jobs
 from ..queue.admin import Admin
 from ..queue.connector import Connector
 from ..queue.dead_letters import DeadLetters
-from ..queue.declarations import tasks_of_lanes
+from ..queue.declarations import declared_repeats, tasks_of_lanes
 from ..queue.flow_children import dead_children
 from ..queue.lane_names import lane_id
 from ..queue.lanes import Lanes
@@ -65,7 +72,7 @@ def requeue(
     lane: Lane = None,
     as_json: Json = False,
     retries: Annotated[
-        bool, typer.Option("--retries", help="With --task: run its scheduled retries now instead.")
+        bool, typer.Option("--retries", help="With --task or --lane: run its scheduled retries now instead.")
     ] = False,
     yes: Yes = False,
 ) -> None:
@@ -75,14 +82,14 @@ def requeue(
 
     --retries resets no attempts, and leaves delayed jobs and dead letters as they are.
     """
-    if retries:
-        if task is None or ids or every or lane:
-            raise typer.BadParameter(
-                "--retries must be given with --task, and without job IDs, --lane or --all"
-            )
-        _retry_task(queue, task.task, url, yes, as_json)
-        return
     selection = select(task, lane)
+    if retries:
+        if selection is None or ids or every:
+            raise typer.BadParameter(
+                "--retries must be given with --task or --lane, and without job IDs or --all"
+            )
+        _retry_selected(queue, selection, url, yes, as_json)
+        return
     if bool(ids) == (every or selection is not None):
         raise typer.BadParameter("give either job IDs, --task, --lane or --all")
 
@@ -105,8 +112,7 @@ def requeue(
         if not as_json:
             echo(f"Requeued {format_count(examined_count - len(failures), 'dead letter')} in {queue}.")
         if selection and not examined_count:
-            retries_advice = "" if lane else "add --retries to run its retries now, or "
-            advice = f"{retries_advice}see {program()} dead {queue} --counts"
+            advice = f"add --retries to run its retries now, or see {program()} dead {queue} --counts"
             echo(f"emq: no dead letter has {describe_selection(selection)}; {advice}", err=True)
         await _report_dead_children(conn, queue, parents)
         return failures
@@ -123,20 +129,27 @@ def remove(
     yes: Yes = False,
     as_json: Json = False,
     task: Task = None,
+    lane: Lane = None,
     delayed: Annotated[
-        bool, typer.Option("--delayed", help="With --task: also delete delayed jobs.")
+        bool, typer.Option("--delayed", help="With --task or --lane: also delete delayed jobs.")
+    ] = False,
+    retries: Annotated[
+        bool, typer.Option("--retries", help="With --task or --lane: delete only scheduled retries.")
     ] = False,
 ) -> None:
     """Delete jobs permanently.
 
     A worker that is running one of them can no longer complete it.
 
-    --task deletes a task's waiting jobs and scheduled retries, but no running job. Their parents follow on_death.
+    --task and --lane delete waiting jobs and scheduled retries, but no running job. Their parents follow on_death.
     """
-    if bool(ids) == (task is not None) or (ids and delayed):
-        raise typer.BadParameter("give either job IDs, or --task with or without --delayed")
-    if task:
-        _remove_task(queue, task.task, delayed, url, yes, as_json)
+    selection = select(task, lane)
+    if bool(ids) == (selection is not None) or (ids and (delayed or retries)) or (delayed and retries):
+        raise typer.BadParameter(
+            "give either job IDs, or --task or --lane with at most one of --delayed and --retries"
+        )
+    if selection:
+        _remove_selected(queue, selection, url, yes, as_json, delayed=delayed, retries=retries)
         return
     ids = [extract_job_id(id) for id in ids or ()]
     if not any(map(is_valid, ids)):
@@ -151,14 +164,19 @@ def remove(
     _raise_if_failed(on(url, delete, queue))
 
 
-def _remove_task(queue: str, task: str, delayed: bool, url: str, yes: bool, as_json: bool) -> None:
-    jobs, caveats = _count_task(queue, task, url)
-    ids = jobs.removable(delayed=delayed)
-    if jobs.delayed and not delayed:
+def _remove_selected(
+    queue: str, selection: Selection, url: str, yes: bool, as_json: bool, *, delayed: bool, retries: bool
+) -> None:
+    jobs, caveats = _count_selected(queue, selection, url)
+    ids, scope = (
+        jobs.retrying if retries else jobs.removable(delayed=delayed),
+        describe_scope(queue, selection),
+    )
+    if jobs.delayed and not (delayed or retries):
         echo("emq: delayed jobs are kept unless you add --delayed", err=True)
     for caveat in caveats:
         echo(caveat, err=True)
-    confirm(f"Permanently remove {format_count(len(ids), 'job')} of {task}?", yes or not ids)
+    confirm(f"Permanently remove {format_count(len(ids), 'job')}{scope}?", yes or not ids)
 
     async def delete(conn: Connector) -> tuple[int, int]:
         with show_progress("jobs deleted", quiet=as_json) as progress:
@@ -166,40 +184,49 @@ def _remove_task(queue: str, task: str, delayed: bool, url: str, yes: bool, as_j
 
     count, running_count = on(url, delete)
     kept = f" Kept {running_count:,} that had started." if running_count else ""
-    message = f"Removed {format_count(count, 'job')} of {task}.{kept}"
-    print_result(as_json, message, _target_fields(queue), "removed", jobs=count, running=running_count)
+    message = f"Removed {format_count(count, 'job')}{scope}.{kept}"
+    print_result(
+        as_json,
+        message,
+        _target_fields(queue, selection.lane or None),
+        "removed",
+        jobs=count,
+        running=running_count,
+    )
 
 
-def _retry_task(queue: str, task: str, url: str, yes: bool, as_json: bool) -> None:
-    jobs, _ = _count_task(queue, task, url)
-    ids = jobs.retrying
-    confirm(f"Retry {format_count(len(ids), 'job')} of {task} now?", yes or not ids)
+def _retry_selected(queue: str, selection: Selection, url: str, yes: bool, as_json: bool) -> None:
+    jobs, _ = _count_selected(queue, selection, url)
+    ids, scope = jobs.retrying, describe_scope(queue, selection)
+    confirm(f"Retry {format_count(len(ids), 'job')}{scope} now?", yes or not ids)
 
     async def retry(conn: Connector) -> int:
         with show_progress("retries made due", quiet=as_json) as progress:
             return await task_jobs.retry_now(conn.queue(queue), ids, progress)
 
     count = on(url, retry)
-    message = f"Retrying {format_count(count, 'job')} of {task} now."
-    print_result(as_json, message, _target_fields(queue), "requeued", jobs=count)
+    message = f"Retrying {format_count(count, 'job')}{scope} now."
+    print_result(as_json, message, _target_fields(queue, selection.lane or None), "requeued", jobs=count)
 
 
-def _count_task(queue: str, task: str, url: str) -> tuple[task_jobs.TaskJobs, list[str]]:
-    """Print the counts of a task's unfinished jobs. Return those jobs, and the caveats of removing them.
+def _count_selected(queue: str, selection: Selection, url: str) -> tuple[task_jobs.TaskJobs, list[str]]:
+    """Print the counts of the selected unfinished jobs. Return those jobs, and the caveats of removing them.
 
     Raises:
-        Gone: the task has no unfinished job.
+        Gone: no unfinished job matches.
     """
 
     async def find(conn: Connector) -> tuple[task_jobs.TaskJobs, list[str]]:
-        jobs = await task_jobs.find(conn.queue(queue), task)
+        jobs = await task_jobs.find(conn.queue(queue), selection.task, selection.lane)
         return jobs, await removal_caveats(conn.queue(queue), jobs)
 
     jobs, caveats = on(url, find, queue)
     if not jobs.removable(delayed=True) and not jobs.running:
         hint = f"; the nearest tasks that do: {', '.join(map(text, jobs.similar))}" if jobs.similar else ""
-        raise Gone(f"the task {text(task)} has no waiting, scheduled or running job in {queue}{hint}")
-    echo(f"Jobs of {task} in {queue}: {jobs.summary()}.", err=True)
+        raise Gone(
+            f"no waiting, scheduled or running job in {queue} has {describe_selection(selection)}{hint}"
+        )
+    echo(f"Jobs{describe_scope(queue, selection)} in {queue}: {jobs.summary()}.", err=True)
     return jobs, caveats
 
 
@@ -237,7 +264,7 @@ def cancel_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
     """Delete a repeat, for `emq repeats --cancel`."""
 
     async def cancel_and_look(conn: Connector) -> tuple[bool, bool]:
-        is_declared = await conn.command("EXISTS", Keyspace(queue).declared + name)
+        is_declared = await declared_repeats(conn.queue(queue), [name])
         return await conn.queue(queue).repeats.cancel(name), bool(is_declared)
 
     existed, is_declared = on(url, cancel_and_look, queue)
@@ -246,8 +273,15 @@ def cancel_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
         if as_json:
             print_result(as_json, "", target, "gone", name=name)
         raise Gone(f"{queue} has no repeat named {name!r}; `{program()} repeats {queue}` lists them")
-    note = " A running worker that declares it will register it again." if is_declared else ""
-    print_result(as_json, f"Cancelled the repeat {name} in {queue}.{note}", target, "cancelled", name=name)
+    message = f"Cancelled the repeat {name} in {queue}."
+    if is_declared:
+        message = (
+            f"A task declares the repeat {name}, so a running worker will register it again within seconds. "
+            + DECLARED_REPEAT_ADVICE
+        )
+    print_result(
+        as_json, message, target, "cancelled", name=name, **({"declared": True} if is_declared else {})
+    )
 
 
 def run_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
@@ -430,8 +464,8 @@ def drain(
         )
     if lane and scheduled:
         raise typer.BadParameter(
-            "--scheduled cannot be limited to a lane; omit it, and delete the lane's scheduled jobs by their IDs "
-            f"with `{program()} remove {queue} ID`. `{program()} browse {queue} scheduled` lists them"
+            "--scheduled cannot be limited to a lane; to delete the lane's scheduled jobs too, "
+            f"use `{program()} remove {queue} --lane LANE --delayed`"
         )
     confirm(f"Permanently delete the waiting jobs in {_target_name(queue, lane)}?", yes)
 

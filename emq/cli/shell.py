@@ -26,6 +26,7 @@ from ..connection.urls import DEFAULT_URL as DEFAULT_URL
 from ..connection.urls import parse_url
 from ..errors import EmqError
 from ..monitoring.display import UNUSED_LANE_NOTE, lane_name
+from ..monitoring.unknown_queues import describe_unknown
 from ..queue import lane_names
 from ..queue.batches import Progress
 from ..queue.connector import Connector
@@ -34,7 +35,6 @@ from ..queue.selection import Selection
 from ..support.escaping import SafeFormatter, printable
 from ..support.output import is_stdout_utf8
 from .log_stream import SharedStreamHandler
-from .unknown_queues import describe_unknown
 
 T = TypeVar("T")
 

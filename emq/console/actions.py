@@ -6,10 +6,10 @@ import contextlib
 from collections.abc import Sequence
 
 from ..errors import Gone, WrongState
-from ..monitoring.display import format_count, lane_name, text
+from ..monitoring.display import DECLARED_REPEAT_ADVICE, describe_scope, format_count, lane_name, text
 from ..monitoring.fleet import CANCELLED_RUN_NOTE, describe_extra_run
-from ..monitoring.work_names import work_name
 from ..queue import task_jobs
+from ..queue.declarations import declared_repeats
 from ..queue.flow_children import dead_children
 from ..queue.queue import Queue
 from ..queue.removal import cancel_job, remove_job
@@ -20,7 +20,6 @@ from ..results import Requeued
 from ..support.digits import read_number
 from .counted import CountedJobs
 from .forms import unquote
-from .pages.dead_letters import describe_scope
 from .routing import Failed, Request
 
 _OUTDATED_MESSAGE = "Nothing was changed, because that page was out of date. Check this one, and try again."
@@ -36,12 +35,12 @@ async def run_action(queue: Queue, tab: str, request: Request, counted: CountedJ
         case "", "resume":
             await admin.resume()
             return f"Resumed {queue.name}."
-        case "lanes", "pause":
-            await queue.lanes.pause(request.one("group"))
-            return f"Paused lane {lane_name(request.one('group'))}."
-        case "lanes", "resume":
-            await queue.lanes.resume(request.one("group"))
-            return f"Resumed lane {lane_name(request.one('group'))}."
+        case ("lanes", "pause") | (_, "pause-lane"):
+            await queue.lanes.pause(lane := request.one("lane") or request.one("group"))
+            return f"Paused lane {lane_name(lane)}."
+        case ("lanes", "resume") | (_, "resume-lane"):
+            await queue.lanes.resume(lane := request.one("lane") or request.one("group"))
+            return f"Resumed lane {lane_name(lane)}."
         case "repeats", "run":
             name = unquote(request.one("quoted_name").encode())
             if id := await queue.repeats.run(name):
@@ -51,6 +50,10 @@ async def run_action(queue: Queue, tab: str, request: Request, counted: CountedJ
             )
         case "repeats", "cancel":
             name = unquote(request.one("quoted_name").encode()) or request.one("name")
+            if await declared_repeats(queue, [name]):
+                return Failed(
+                    f"Nothing was changed, because a task declares {text(name)}. {DECLARED_REPEAT_ADVICE}"
+                )
             if await queue.repeats.cancel(name):
                 return f"Cancelled the repeat {text(name)}."
             return Failed(f"There is no repeat {text(name)}.")
@@ -67,8 +70,8 @@ async def run_action(queue: Queue, tab: str, request: Request, counted: CountedJ
             return _requeue_summary(await queue.dead_letters.requeue_many(ids))
         case "dead", "remove":
             return await _remove_dead_letters(queue, ids)
-        case "pending" | "scheduled", "retry-task" | "remove-task":
-            return await _run_task_action(queue, action, request, counted)
+        case "pending" | "scheduled" | "retrying", "retry-task" | "remove-task":
+            return await _run_task_action(queue, tab, action, request, counted)
         case "job", _:
             return await _run_job_action(
                 queue, extract_job_id(request.query.get("id", "")), action, request.one("state")
@@ -76,20 +79,23 @@ async def run_action(queue: Queue, tab: str, request: Request, counted: CountedJ
     return Failed("Unknown action.")
 
 
-async def _run_task_action(queue: Queue, action: str, request: Request, lists: CountedJobs) -> str:
-    task = unquote(request.one("task").encode())
-    jobs = await task_jobs.find(queue, task)
-    ids = jobs.retrying if action == "retry-task" else jobs.removable(delayed=bool(request.one("delayed")))
+async def _run_task_action(queue: Queue, tab: str, action: str, request: Request, lists: CountedJobs) -> str:
+    selection = Selection(unquote(request.one("task").encode()), lane=request.one("lane"))
+    if tab == "retrying" or action == "retry-task":
+        ids = (await Search(queue).retries(selection)).ids
+    else:
+        jobs = await task_jobs.find(queue, selection.task, selection.lane)
+        ids = jobs.removable(delayed=bool(request.one("delayed")))
     if (counted := lists.from_field(request.one("counted"), ids)) is None:
         return Failed(_OUTDATED_MESSAGE)
     ids = [id for id in ids if id in counted]
-    label = text(work_name(queue.name, task))
+    scope = describe_scope(queue.name, selection)
     if action == "retry-task":
         count = await task_jobs.retry_now(queue, ids)
-        message = f"Retrying {format_count(count, 'job')} of {label} now."
+        message = f"Retrying {format_count(count, 'job')}{scope} now."
     else:
         count, _ = await task_jobs.remove(queue, ids)
-        message = f"Removed {format_count(count, 'job')} of {label}."
+        message = f"Removed {format_count(count, 'job')}{scope}."
     if count < len(counted):
         return Failed(f"{message} Skipped {len(counted) - count:,} that had started or changed state.")
     return message

@@ -36,6 +36,7 @@ class History:
         errors_by_queue: the error message for each queue whose jobs cannot be counted.
         error: why no data is available, or empty.
         more: the number of queues that are not sampled because of `MAX_QUEUES`.
+        discovers: whether the queues are all those on the server, instead of a given list.
         is_sampling: whether `run` has been started.
         connect: opens the connector, if that is not left to the owner of this object.
     """
@@ -48,7 +49,7 @@ class History:
         self.more: int = 0
         self.is_sampling = False
         self.connect: Callable[[], Awaitable[Connector]] | None = None
-        self._auto_discover = not queues
+        self.discovers = not queues
         self._next_sample_at = 0.0
         self._sampling_lock = asyncio.Lock()
         self._next_discovery_at = 0.0
@@ -57,7 +58,7 @@ class History:
 
     def includes(self, name: str) -> bool:
         """Return whether the console is allowed to show and modify the queue ``name``."""
-        return self._auto_discover or name in self.samples
+        return self.discovers or name in self.samples
 
     async def ensure_connected(self) -> None:
         """Open the connector with ``connect``, if there is none yet.
@@ -115,7 +116,7 @@ class History:
             return
         started_at = time.monotonic()
         try:
-            if self._auto_discover and time.monotonic() >= self._next_discovery_at:
+            if self.discovers and time.monotonic() >= self._next_discovery_at:
                 await self._discover(self.conn)
             names = [*self.samples]
             for name, snapshot in zip(names, await asyncio.gather(*map(self.sample, names)), strict=True):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Container, Mapping
-from typing import get_args
 from urllib.parse import urlencode
 
 from ..ids import is_valid
@@ -14,11 +13,12 @@ from ..monitoring.fleet import read_starts, removal_caveats
 from ..monitoring.journal import read_last_runs, read_tasks
 from ..monitoring.previews import PAGE_LOG_BYTES, Previews
 from ..monitoring.status import Status
+from ..monitoring.unknown_queues import is_known
 from ..queue import task_jobs
-from ..queue.declarations import tasks_of_lanes
+from ..queue.declarations import declared_repeats, tasks_of_lanes
 from ..queue.labels import STEP_JOBS
 from ..queue.lane_lookup import is_in_use
-from ..queue.lane_names import parse_lane
+from ..queue.lane_names import lane_id, parse_lane
 from ..queue.lane_report import LaneReport
 from ..queue.queue import Queue
 from ..queue.search import ListedState, Search, extract_job_id, locate, read_due_ms
@@ -73,16 +73,42 @@ async def answer(history: History, counted: CountedJobs, request: Request) -> An
     body = await _render_tab(history, counted, queue, tab, request, sample)
     if body is None:
         return not_found("Page not found.")
-    is_filtered = request.query.get("task") or request.query.get("lane")
-    is_live = not (is_filtered and _list_size(tab, sample) > LIVE_SEARCH_JOBS)
-    return Page(name, join(pages.queues.head(name, tab, sample), body), live=is_live)
+    selection = _selection(tab, request.query)
+    is_paused = bool(selection and selection.lane) and await _is_lane_paused(queue, request.query)
+    head = pages.queues.head(name, tab, sample, selection, is_paused)
+    is_search = tab == "retrying" or (selection and tab != "lanes")
+    is_live = not (is_search and _list_size(tab, sample) > LIVE_SEARCH_JOBS)
+    return Page(name, join(head, await _unknown_queue_note(history, queue, sample), body), live=is_live)
+
+
+def _selection(tab: str, query: Mapping[str, str]) -> Selection | None:
+    """Return the filter of a page, if it has one."""
+    if tab == "lanes":
+        return Selection(lane=lane) if (lane := _chosen_lane(query)) else None
+    if tab in pages.queues.LIST_TABS and (query.get("task") or query.get("lane")):
+        return Selection(query.get("task", ""), query.get("error", ""), lane=_chosen_lane(query))
+    return None
+
+
+async def _is_lane_paused(queue: Queue, query: Mapping[str, str]) -> bool:
+    return bool(
+        await queue.conn.command("SISMEMBER", Keyspace(queue.name).paused, lane_id(_chosen_lane(query)))
+    )
+
+
+async def _unknown_queue_note(history: History, queue: Queue, sample: Snapshot) -> Html | None:
+    """Warn of a mistyped queue, whose pages would look healthy. A queue that the console was given is not mistyped."""
+    if not history.discovers or sample.counts.waiting or await is_known(queue.conn, queue.name):
+        return None
+    return pages.queues.unknown_note(
+        queue.name, {each.name for each in await history.queues()} - {queue.name}
+    )
 
 
 def _list_size(tab: str, sample: Snapshot) -> int:
-    """Return the number of jobs that a tab lists when it is not filtered."""
-    return (
-        getattr(sample.counts, "waiting" if tab == "pending" else tab) if tab in get_args(ListedState) else 0
-    )
+    """Return the number of jobs that a search of a tab reads."""
+    count = {"pending": "waiting", "retrying": "scheduled"}.get(tab, tab)
+    return getattr(sample.counts, count) if tab in pages.queues.LIST_TABS else 0
 
 
 async def _search(history: History, words: str) -> Page:
@@ -116,7 +142,7 @@ async def _render_tab(
             status = await Status.read([queue], {name: sample})
             trends = read_trends(history, status, name, sample)
             return pages.queues.overview(name, sample, trends, status, lanes, tasks)
-        case "pending" | "active" | "scheduled" | "parents" | "dead":
+        case "pending" | "active" | "scheduled" | "retrying" | "parents" | "dead":
             return await _job_list(counted, queue, tab, request, sample)
         case "lanes" if lane := _chosen_lane(request.query):
             row = await LaneReport(queue.conn, name).row(lane)
@@ -125,17 +151,23 @@ async def _render_tab(
         case "lanes":
             lanes = await queue.admin.browse_lanes(ROWS_PER_PAGE + 1, offset=pager.offset)
             tasks = await tasks_of_lanes(queue, [row.group for row in lanes])
+
+            async def retries() -> Html:
+                return join(pages.retries.lanes(name, Selection(), await Search(queue).retries()))
+
             return join(
                 pages.parts.lane_search(name, tab),
                 pages.scheduling.lanes(name, lanes[:ROWS_PER_PAGE], tasks),
                 pager.links(pager.offset + len(lanes), exact=False),
+                await _searched("retries", retries, sample.counts.scheduled, request),
             )
         case "repeats":
             # Sort by name, because due times can change between page loads.
             schedule = sorted(await queue.repeats.schedule())
             repeats = [repeat async for repeat in previews.repeats(pager.rows(schedule))]
             runs = await read_last_runs(queue, [repeat.name for repeat in repeats])
-            return join(pages.scheduling.repeats(name, repeats, runs), pager.links(len(schedule)))
+            declared = await declared_repeats(queue, [repeat.name for repeat in repeats])
+            return join(pages.scheduling.repeats(name, repeats, runs, declared), pager.links(len(schedule)))
         case "job":
             return await _job_page(queue, request.query)
     return None
@@ -151,24 +183,34 @@ async def _job_list(
 ) -> Html:
     """Render one page of the jobs in a state. The first page of dead letters begins with their groups."""
     name, query, search, previews = queue.name, request.query, Search(queue), Previews(queue)
-    task, lane = query.get("task", ""), _chosen_lane(query)
-    selection = Selection(task, query.get("error", ""), lane=lane) if task or lane else None
+    selection = _selection(state, query)
+    scope = selection or Selection()
     before = query.get("before") or query.get("after", "")
     size = _list_size(state, sample)
 
     async def groups() -> Html:
-        return pages.dead_letters.groups(
-            name, await search.dead_summary(selection), selection or Selection(), Pager(query)
-        )
+        return pages.dead_letters.groups(name, await search.dead_summary(selection), scope, Pager(query))
 
     async def actions() -> Html:
-        jobs = await task_jobs.find(queue, query["task"])
+        jobs = await task_jobs.find(queue, scope.task, scope.lane)
         return pages.jobs.task_actions(
-            name, query["task"], jobs, await removal_caveats(queue, jobs), counted.to_field
+            name, scope, jobs, await removal_caveats(queue, jobs), counted.to_field
+        )
+
+    async def retries() -> Html:
+        found = await search.retries(selection)
+        return join(
+            pages.retries.actions(name, scope, found, counted.to_field) if found.ids else None,
+            None if scope.lane else pages.retries.lanes(name, scope, found),
+            pages.parts.lane_search(name, state, scope.task) if found.lanes and not scope.lane else None,
         )
 
     async def rows() -> Html:
         ids = await search.browse_ids(state, selection, pages.parts.JOBS_PER_PAGE, before)
+        is_used = bool(ids or not scope.lane) or await is_in_use(queue.conn, name, lane_id(scope.lane))
+        return join(pages.parts.unused_lane_note(name, scope.lane, is_used), await listing(ids))
+
+    async def listing(ids: Mapping[str, int | None]) -> Html:
         if state == "dead":
             letters = [
                 letter
@@ -179,14 +221,16 @@ async def _job_list(
         starts = await read_starts(queue) if state == "active" else {}
         return pages.jobs.jobs(name, state, selection, [job async for job in previews.jobs(ids)], starts)
 
-    # These buttons apply to a whole task, so a list that shows only a part of its jobs has none.
-    has_actions = selection == Selection(task) and state in ("pending", "scheduled") and not before
+    # These buttons apply to a whole task or lane, so a list that shows only a part of its jobs has none.
+    is_whole = not (scope.kind or before)
+    has_actions = is_whole and selection is not None and state in ("pending", "scheduled")
     unfinished = sample.counts.waiting + sample.counts.scheduled
     return join(
         pages.parts.filter_note(name, state, selection),
         await _searched("actions", actions, unfinished, request) if has_actions else None,
+        await _searched("retries", retries, size, request) if is_whole and state == "retrying" else None,
         await _searched("groups", groups, size, request) if state == "dead" and not before else None,
-        await (_searched("rows", rows, size, request) if selection else rows()),
+        await (_searched("rows", rows, size, request) if selection or state == "retrying" else rows()),
     )
 
 

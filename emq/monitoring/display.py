@@ -11,10 +11,12 @@ from ..queue.labels import NO_TASK
 from ..queue.lane_names import TASK_LANES, read_name, resolve, spell_lane
 from ..queue.priorities import APP_RANKS, DJANGO_RANKS, MAX_PRIORITY
 from ..queue.repeats import Repeat
+from ..queue.selection import Selection
 from ..queue.views import Rate
 from ..support.escaping import printable as printable
 from .journal import Run, WorkerRow
 from .thresholds import OVERDUE_MS
+from .work_names import work_name
 
 
 def format_count(count: int, noun: str) -> str:
@@ -43,6 +45,14 @@ def lane_of_job(group: str | None, payload: bytes) -> str:
 def lane_name(lane: str) -> str:
     """Format a lane that an operator has chosen, given its name or its group ID."""
     return spell_lane(*resolve(lane))
+
+
+def describe_scope(queue: str, selection: Selection | None) -> str:
+    """Return the words that follow a number of jobs, such as `` of send in lane acme``."""
+    if selection is None:
+        return ""
+    task = f" of {text(work_name(queue, selection.task))}" if selection.task else ""
+    return f"{task} in lane {lane_name(selection.lane)}" if selection.lane else task
 
 
 def format_call(payload: bytes) -> str:
@@ -146,3 +156,4 @@ SILENT_WORKER_ADVICE = "If a worker is running, read its log: its account may be
 NO_WORKERS = f"No worker is reporting. {SILENT_WORKER_ADVICE} EchoMQ's workers do not appear here."
 UNUSED_LANE_NOTE = "has no waiting or active job, and no setting. Check its spelling, including capitals"
 NO_RUNS = "No runs were recorded in the last day."
+DECLARED_REPEAT_ADVICE = "To stop it, remove the task's cron or every option, and restart the workers."

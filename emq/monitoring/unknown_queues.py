@@ -1,4 +1,4 @@
-"""Finds the queue that a command meant. A misspelt queue looks healthy, and a job in another queue looks finished."""
+"""Finds the queue that an operator meant. A misspelt queue looks healthy, and a job in another queue looks finished."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SEARCH_TIMEOUT_S = 2.0
 
 async def describe_unknown(conn: Connector, queues: Iterable[str]) -> list[str]:
     """Return a warning for each of these queues that has no job, counter, schedule or worker on the server."""
-    if not (unknown := [name for name in dict.fromkeys(queues) if not await _is_known(conn, name)]):
+    if not (unknown := [name for name in dict.fromkeys(queues) if not await is_known(conn, name)]):
         return []
     names: list[str] = []
     is_complete = False
@@ -49,7 +49,8 @@ async def queues_with_job(conn: Connector, id: str) -> list[str]:
     return []
 
 
-async def _is_known(conn: Connector, queue: str) -> bool:
+async def is_known(conn: Connector, queue: str) -> bool:
+    """Return whether a queue has a job, a counter, a schedule or a worker."""
     # A pause, a limit or a rate does not count, because it may come from an earlier command with the same misspelling.
     k = Keyspace(queue)
     jobs = (k.pending, k.active, k.schedule, k.dead, k.parents, k.ring, k.groups, k.deaths, k.hooks)

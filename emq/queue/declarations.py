@@ -346,6 +346,13 @@ async def tasks_of_lanes(queue: Queue, lanes: Iterable[str]) -> dict[str, str]:
     return {lane: task.decode(errors="replace") for lane, task in zip(keys, tasks, strict=True) if task}
 
 
+async def declared_repeats(queue: Queue, names: Sequence[str]) -> set[str]:
+    """Return those of these repeats that a worker has declared in about the last minute, and so would restore."""
+    prefix = Keyspace(queue.name).declared
+    settings = await queue.conn.command("MGET", *(prefix + name for name in names)) if names else []
+    return {name for name, setting in zip(names, settings, strict=True) if setting is not None}
+
+
 def _renewal(name: str, value: str) -> Entry:
     return "GET", f"declared:{name}", str(DECLARATION_TTL_S * 1_000), value
 

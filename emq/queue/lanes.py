@@ -77,7 +77,14 @@ async def drain(
 
 
 async def set_rate(
-    conn: Transport, keys: Keyspace, group: str, jobs: int, per_ms: Milliseconds, *, keep_claims: bool = False
+    conn: Transport,
+    keys: Keyspace,
+    group: str,
+    jobs: int,
+    per_ms: Milliseconds,
+    *,
+    keep_claims: bool = False,
+    name: str = "",
 ) -> None:
     """Set the rate limit of a lane, or of the queue if ``group`` is empty."""
     args = (
@@ -85,6 +92,7 @@ async def set_rate(
         require_non_negative(jobs, "jobs"),
         positive_ms(per_ms, "per_ms"),
         "keep" if keep_claims else "",
+        name,
     )
     await conn.run(script("rate"), (keys.meta, keys.grate, keys.base), args)
 
@@ -398,7 +406,7 @@ class Lanes(QueueBase):
 
         Source: lua/lane_pause.lua
         """
-        return await self._change_lane("lane_pause", (self._keys.paused, self._keys.ring), lane_id(group))
+        return await self._change_lane("lane_pause", (self._keys.paused, self._keys.ring), *resolve(group))
 
     async def resume(self, group: Lane) -> bool:
         """Allow claims from a paused lane again, and wake a worker. Return false if it was not paused.
@@ -420,10 +428,12 @@ class Lanes(QueueBase):
 
         Source: lua/lane_limit.lua
         """
+        group, name = resolve(group)
         args = (
-            lane_id(group),
+            group,
             require_positive(at_most, "a limit"),
             int(require_bool(ordered, "ordered")),
+            name,
         )
         if ordered and at_most != 1:
             raise MalformedArgument(f"an ordered lane must have a limit of 1, not {at_most}")
@@ -444,7 +454,8 @@ class Lanes(QueueBase):
 
         Source: lua/rate.lua
         """
-        await set_rate(self._conn, self._keys, lane_id(group), jobs, per_ms)
+        group, name = resolve(group)
+        await set_rate(self._conn, self._keys, group, jobs, per_ms, name=name)
 
     async def weight(self, group: Lane, jobs_a_turn: int) -> None:
         """Set how many jobs are claimed from a lane in each turn, from 1 (the default) to 1,000.
@@ -458,7 +469,8 @@ class Lanes(QueueBase):
             raise MalformedArgument(
                 f"a weight must be an integer from 1 to {MAX_WEIGHT:,}, not {short_repr(jobs_a_turn)}"
             )
-        await self._change_lane("lane_weight", (self._keys.gweight,), lane_id(group), jobs_a_turn)
+        group, name = resolve(group)
+        await self._change_lane("lane_weight", (self._keys.gweight,), group, jobs_a_turn, name)
 
     async def reassign(self, id: str, group: Lane) -> bool:
         """Move a waiting, scheduled or dead job to another lane, where it takes its place in id order.

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import re
 from collections import Counter
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass, field
@@ -24,7 +25,7 @@ from .labels import STEP_JOBS, Label, read_labels
 from .lane_names import TASK_LANES, lane_id
 from .priorities import APP_RANKS, DJANGO_RANKS
 from .queue import Queue
-from .selection import Selection, error_kind, matching_ids
+from .selection import Selection, error_kind
 from .views import State
 
 STEP_SETS = 100
@@ -32,17 +33,17 @@ STEP_SETS = 100
 MAX_GROUPS = 10_000
 """`Search.dead_summary` counts at most this many tasks, and this many kinds of error. It leaves out any others."""
 
-MAX_DEAD_LANES = 100
+MAX_LANES = 100
 
-ListedState: TypeAlias = Literal["pending", "active", "scheduled", "dead", "parents"]
+ListedState: TypeAlias = Literal["pending", "active", "scheduled", "retrying", "dead", "parents"]
 
 
 def extract_job_id(text: str) -> str:
-    """Return the job id in pasted text, which may be a longer id such as ``mail-JOB0KHTOWnGLuA-x7``.
+    """Return the job id in pasted text, which may have quotes, or be a longer id such as ``mail-JOB0KHTOWnGLuA-x7``.
 
     Any other text is returned without the spaces around it.
     """
-    job_ids = [part for part in text.strip().split("-") if is_valid(part, "JOB")]
+    job_ids = [part for part in re.split(r"[^0-9A-Za-z]+", text) if is_valid(part, "JOB")]
     return job_ids[0] if len(job_ids) == 1 else text.strip()
 
 
@@ -87,8 +88,8 @@ class DeadGroup:
             self.reason, self.died_ms = job.reason, job.died_ms
 
 
-class DeadLane(NamedTuple):
-    """The dead letters of one lane: their number, and the label of the most recent one."""
+class LaneJobs(NamedTuple):
+    """The dead or retrying jobs of one lane: their number, and the label of the most recent one."""
 
     group: str
     name: str
@@ -99,16 +100,24 @@ class DeadLane(NamedTuple):
 class DeadSummary(NamedTuple):
     """Dead letters counted by task and by lane, largest group first.
 
-    ``lanes`` has the first `MAX_DEAD_LANES` of ``lane_count`` lanes. It omits the lanes of priorities and task limits.
+    ``lanes`` has the first `MAX_LANES` of ``lane_count`` lanes. It omits the lanes of priorities and task limits.
     """
 
     tasks: list[DeadGroup]
-    lanes: list[DeadLane]
+    lanes: list[LaneJobs]
+    lane_count: int
+
+
+class Retries(NamedTuple):
+    """The ids of the jobs that wait for another attempt, oldest first, and their lanes, as in `DeadSummary`."""
+
+    ids: list[str]
+    lanes: list[LaneJobs]
     lane_count: int
 
 
 class _LaneTally:
-    """Counts dead letters by lane. Every lane is counted exactly, so it keeps no error text for any."""
+    """Counts jobs by lane. Every lane is counted exactly, so it keeps no error text for any."""
 
     def __init__(self) -> None:
         self.counts: Counter[str] = Counter()
@@ -157,35 +166,38 @@ class Search:
                     cursors.append((name, cursor))
         return ids
 
-    async def waiting_ids(self) -> set[str]:
-        """Return the ids of all pending jobs, including those in lanes."""
+    async def waiting_ids(self, lane: str = "") -> set[str]:
+        """Return the ids of the jobs that wait in one lane, or else of all pending jobs, including those in lanes."""
+        if lane:
+            return await self.scan(self._keys.lane(lane_id(lane)))
         return await self.scan(self._keys.pending, *map(self._keys.lane, await self._queue.lanes.depths()))
 
     async def browse_ids(
         self, state: ListedState, selection: Selection | None, limit: int, before: str = ""
     ) -> dict[str, int | None]:
-        """Like :meth:`emq.Admin.browse_ids`, but return only matching jobs."""
+        """Like :meth:`emq.Admin.browse_ids`, but return only matching jobs. Retrying jobs are among the scheduled."""
         admin = self._queue.admin
-        if selection is None:
-            return await admin.browse_ids(state, limit, before=before)
+        source = "scheduled" if state == "retrying" else state
+        if selection is None and source == state:
+            return await admin.browse_ids(source, limit, before=before)
+        selection = selection or Selection()
         found: dict[str, int | None] = {}
         before = before and gate(before)
         # Pending jobs are spread over lanes, so `Admin.browse_ids` reads every lane again for each page. It is cheaper
         # to read the ids of all pending jobs once.
         if state == "pending":
-            lane = selection.lane and self._keys.lane(lane_id(selection.lane))
-            waiting = await (self.scan(lane) if lane else self.waiting_ids())
-            ids = [id for id in waiting if not before or id < before]
+            ids = [id for id in await self.waiting_ids(selection.lane) if not before or id < before]
             async for job in self.each_label(sorted(ids, reverse=True)):
                 if job in selection:
                     found[job.id] = None
                 if len(found) == limit:
                     break
             return found
-        page = await admin.browse_ids(state, STEP_JOBS, before=before)
+        page = await admin.browse_ids(source, STEP_JOBS, before=before)
         while page:
             ids = list(page)
-            found |= {id: page[id] for id in await matching_ids(self._queue.conn, self._keys, ids, selection)}
+            matches = [job for job in await self.labels(ids) if job in selection]
+            found |= {job.id: page[job.id] for job in matches if source == state or job.state == state}
             if len(found) >= limit or len(ids) < STEP_JOBS:
                 break
             page = {}
@@ -193,7 +205,7 @@ class Search:
             # try this page's ids from last to first.
             for id in reversed(ids):
                 with contextlib.suppress(Gone):
-                    page = await admin.browse_ids(state, STEP_JOBS, before=id)
+                    page = await admin.browse_ids(source, STEP_JOBS, before=id)
                     break
         return dict([*found.items()][:limit])
 
@@ -223,14 +235,26 @@ class Search:
                     errors[key].add(job)
         for error in sorted(errors.values(), key=_largest_first):
             tasks[error.task].errors.append(error)
-        largest = tally.counts.most_common(MAX_DEAD_LANES)
+        lanes = await self._largest_lanes(tally)
+        return DeadSummary(sorted(tasks.values(), key=_largest_first), lanes, len(tally.counts))
+
+    async def retries(self, selection: Selection | None = None) -> Retries:
+        """Find the matching jobs that are scheduled for another attempt, and count them by lane."""
+        ids, tally = [], _LaneTally()
+        async for job in self.each_label(sorted(await self.scan(self._keys.schedule))):
+            if job.state == "retrying" and (selection is None or job in selection):
+                ids.append(job.id)
+                tally.add(job)
+        return Retries(ids, await self._largest_lanes(tally), len(tally.counts))
+
+    async def _largest_lanes(self, tally: _LaneTally) -> list[LaneJobs]:
+        largest = tally.counts.most_common(MAX_LANES)
         examples = await self.labels([tally.latest[group][1] for group, _ in largest])
         # An example may have died again since it was counted, so keep the time that was counted.
-        lanes = [
-            DeadLane(group, tally.names[group], count, job._replace(died_ms=tally.latest[group][0]))
+        return [
+            LaneJobs(group, tally.names[group], count, job._replace(died_ms=tally.latest[group][0]))
             for (group, count), job in zip(largest, examples, strict=True)
         ]
-        return DeadSummary(sorted(tasks.values(), key=_largest_first), lanes, len(tally.counts))
 
     async def purge(self, selection: Selection, progress: Progress) -> int:
         """Delete the matching dead letters, and return their number. A job that was requeued meanwhile is kept."""

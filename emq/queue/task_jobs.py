@@ -1,4 +1,4 @@
-"""Finds the unfinished jobs of one task, and removes them or runs their retries now, while workers keep running."""
+"""Finds the unfinished jobs of a task or a lane, and removes them or runs their retries now, while workers run."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from .batches import Progress
 from .flow_signals import deliver_signals
 from .queue import Queue
 from .search import Search
+from .selection import Selection
 
 STEP_CHANGES = 100
 """The most jobs that one script changes."""
@@ -27,7 +28,7 @@ _DONE, _RUNNING = 1, 2
 
 
 class TaskJobs(NamedTuple):
-    """The ids of a task's unfinished jobs, oldest first.
+    """The ids of a task's or a lane's unfinished jobs, oldest first.
 
     Attributes:
         retrying: jobs that are scheduled for another attempt, because they failed or because the worker that claimed
@@ -56,23 +57,23 @@ class TaskJobs(NamedTuple):
         return ", ".join(f"{len(getattr(self, state)):,} {state}" for state in states)
 
 
-async def find(queue: Queue, task: str) -> TaskJobs:
-    """Return the unfinished jobs of a task. Parents that wait for their children are left out.
+async def find(queue: Queue, task: str = "", lane: str = "") -> TaskJobs:
+    """Return the unfinished jobs of a task, a lane or both. Parents that wait for their children are left out.
 
     The ids of all the queue's jobs are collected before any job is read. Collecting them is quick, so a job that
     moves between states is unlikely to be missed. The scheduled jobs are scanned both first and last, because a job can
     move in either direction during the scans: it can become due, or it can fail and be scheduled for a retry.
     """
-    k, search = Keyspace(queue.name), Search(queue)
-    ids = await search.scan(k.schedule) | await search.waiting_ids()
+    k, search, selection = Keyspace(queue.name), Search(queue), Selection(task, lane=lane)
+    ids = await search.scan(k.schedule) | await search.waiting_ids(lane)
     ids |= await search.scan(k.active) | await search.scan(k.schedule)
     by_state, other_tasks = defaultdict[str, list[str]](list), set[str]()
     async for job in search.each_label(sorted(ids)):
-        if job.task == task:
+        if job in selection:
             by_state[job.state].append(job.id)
         elif job.state:
             other_tasks.add(job.task)
-    similar = [] if by_state else get_close_matches(task, other_tasks, cutoff=0)
+    similar = [] if by_state or lane else get_close_matches(task, other_tasks, cutoff=0)
     return TaskJobs(
         by_state["pending"], by_state["retrying"], by_state["scheduled"], by_state["active"], similar
     )

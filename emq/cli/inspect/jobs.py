@@ -26,6 +26,7 @@ from ...monitoring.display import (
 )
 from ...monitoring.fleet import Start, read_starts
 from ...monitoring.previews import JSON_LOG_BYTES, PAGE_LOG_BYTES, Previews
+from ...monitoring.unknown_queues import queues_with_job
 from ...queue.admin import LOG_LINE_LIMIT, Admin
 from ...queue.connector import Connector
 from ...queue.lane_names import lane_id
@@ -47,7 +48,6 @@ from ..shell import (
     show,
     warn_of_unused_lane,
 )
-from ..unknown_queues import queues_with_job
 from .rows import FIELD_CHARS, REASON_CHARS, Number, lane_fields, print_rows
 
 _MAX_PEEKED_IDS = 20_000
@@ -69,6 +69,7 @@ class BrowsableState(StrEnum):
     PENDING = "pending"
     ACTIVE = "active"
     SCHEDULED = "scheduled"
+    RETRYING = "retrying"
     DEAD = "dead"
     PARENTS = "parents"
 
@@ -156,10 +157,13 @@ def browse(
     """List the jobs in one state, newest first.
 
     Scheduled jobs are sorted by due time and active jobs by lease expiry, latest first.
+    Retrying jobs are the scheduled jobs whose last attempt has failed.
     """
     selection = select(task, lane)
     starts: dict[str, Start] = {}
-    time_columns = {"active": ["started", "worker"], "scheduled": ["due"]}.get(state, ["created"])
+    time_columns = {"active": ["started", "worker"], "scheduled": ["due"], "retrying": ["due"]}.get(
+        state, ["created"]
+    )
 
     def cells(job: JobRow) -> Sequence[object]:
         times = [format_ago(job.due_ms or job.minted_ms)]

@@ -8,6 +8,7 @@ from typing import Annotated
 
 import typer
 
+from ...keys import Keyspace
 from ...monitoring.display import (
     describe_lane,
     format_call,
@@ -27,6 +28,7 @@ from ...queue.dead_letter_log import task_name
 from ...queue.declarations import tasks_of_lanes
 from ...queue.lane_report import LaneReport
 from ...queue.repeats import Repeat
+from ...queue.search import LaneJobs, Search
 from ...queue.views import LaneRow
 from ..operate import cancel_repeat, run_repeat
 from ..shell import (
@@ -38,6 +40,7 @@ from ..shell import (
     echo,
     print_json,
     read_from,
+    select,
     show,
     warn_of_unused_lane,
 )
@@ -51,8 +54,20 @@ def lanes(
     number: Number = 50,
     offset: Annotated[int, typer.Option(min=0, help="Skip this many lanes.")] = 0,
     lane: Lane = None,
+    retrying: Annotated[
+        bool,
+        typer.Option(
+            "--retrying", help="Count the retrying jobs of the 100 lanes that have the most instead."
+        ),
+    ] = False,
 ) -> None:
-    """List the lanes that have jobs, have a limit or are paused, largest backlog first."""
+    """List the lanes that have waiting or active jobs, have a limit or are paused, largest backlog first."""
+    if retrying:
+        retries = read_from(url, lambda conn: Search(conn.queue(queue)).retries(select(None, lane)), queue)
+        _print_retrying(queue, retries.lanes[offset : offset + number], as_json)
+        if retries.lane_count > min(offset + number, len(retries.lanes)):
+            echo(f"emq: {retries.lane_count:,} lanes have retrying jobs", err=True)
+        return
 
     async def read(conn: Connector) -> tuple[list[LaneRow], dict[str, str]]:
         if lane:
@@ -60,6 +75,8 @@ def lanes(
             found = [await LaneReport(conn, queue).row(lane)]
         else:
             found = await Admin(conn, queue).browse_lanes(number + 1, offset=offset)
+        if not (lane or as_json) and await conn.command("EXISTS", Keyspace(queue).schedule):
+            echo("emq: scheduled jobs are not counted here; to count the retries, add --retrying", err=True)
         return found, await tasks_of_lanes(conn.queue(queue), [row.group for row in found])
 
     lane_rows, tasks = read_from(url, read, queue)
@@ -84,6 +101,18 @@ def lanes(
         show(f"{queue}: lanes", ("lane", "waiting", "active", "limit", "rate", "weight", "paused"), rows)
     if len(lane_rows) > number:
         echo(f"emq: there are more: --offset {offset + number}", err=True)
+
+
+def _print_retrying(queue: str, lanes: Sequence[LaneJobs], as_json: bool) -> None:
+    if as_json:
+        for group, name, count, example in lanes:
+            fields = {"group": group, "retrying": count, "reason": example.reason}
+            print_json(fields | ({"lane_name": name} if name else {}))
+    else:
+        rows = [
+            (describe_lane(lane.group, name=lane.name), lane.jobs, text(lane.latest.reason)) for lane in lanes
+        ]
+        show(f"{queue}: retrying jobs", ("lane", "retrying", "example error"), rows)
 
 
 def repeats(

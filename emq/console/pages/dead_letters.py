@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 from urllib.parse import quote
 
-from ...monitoring.display import format_count, lane_name, text
+from ...monitoring.display import describe_scope, format_count, lane_name, text
 from ...monitoring.work_names import work_name
-from ...queue.search import DeadGroup, DeadLane, DeadSummary
+from ...queue.search import DeadGroup, DeadSummary, LaneJobs
 from ...queue.selection import Selection
 from ...queue.settling import ERROR_LENGTH
 from ...queue.views import DeadLetter
@@ -21,7 +21,6 @@ from ..markup import (
     join,
     may_write,
     row_form,
-    table,
     tag,
 )
 from ..paging import Pager
@@ -32,6 +31,7 @@ from .parts import (
     job_lane_link,
     job_link,
     lane_search,
+    lane_table,
     list_url,
     next_page_link,
     preview,
@@ -58,20 +58,15 @@ def groups(name: str, summary: DeadSummary, selection: Selection, pager: Pager) 
 def _lanes(name: str, summary: DeadSummary, selection: Selection) -> Html:
     """Render the lanes with the most dead letters. Each link and button keeps to the page's task and error."""
     rows = [_lane_row(name, lane, replace(selection, lane=lane.name or lane.group)) for lane in summary.lanes]
-    first, others = rows[:_OPEN_GROUPS], rows[_OPEN_GROUPS:]
-    label = format_count(summary.lane_count - len(first), "more lane")
-    omitted = f"Only the {len(rows):,} largest are listed. To see another lane, enter its name."
-    rest = join(table(_LANE_COLUMNS, others), tag("p", omitted) if summary.lane_count > len(rows) else None)
     return tag(
         "section",
         tag("h2", "By lane"),
-        table(_LANE_COLUMNS, first),
-        collapsed(label, rest) if others else None,
-        None if selection.lane else lane_search(name, "dead"),
+        lane_table(_LANE_COLUMNS, rows, summary.lane_count),
+        None if selection.lane else lane_search(name, "dead", selection.task),
     )
 
 
-def _lane_row(name: str, lane: DeadLane, selection: Selection) -> Sequence[Content]:
+def _lane_row(name: str, lane: LaneJobs, selection: Selection) -> Sequence[Content]:
     url, latest = list_url(name, "dead", selection), lane.latest
     return (
         tag("a", lane_name(selection.lane), href=url, title=lane.group, class_="lane"),
@@ -128,12 +123,6 @@ def _requeue_form(name: str, selection: Selection, count: int, key: str, **attri
     )
 
 
-def describe_scope(name: str, selection: Selection) -> str:
-    """Return the words that follow a number of jobs, such as `` of send in lane acme``."""
-    task = f" of {text(work_name(name, selection.task))}" if selection.task else ""
-    return f"{task} in lane {lane_name(selection.lane)}" if selection.lane else task
-
-
 def dead(
     name: str, selection: Selection | None, letters: Sequence[DeadLetter], count: int, now_ms: int
 ) -> Html:
@@ -142,7 +131,7 @@ def dead(
     ``count`` is the number of the queue's dead letters, and ``now_ms`` is the server's time.
     """
     if not letters:
-        return tag("p", "No dead letters.", class_="empty")
+        return tag("p", f"No dead letters{describe_scope(name, selection)}.", class_="empty")
     select_all = tag("label", tag("input", type="checkbox", data_every=True), f" Select all {len(letters)}")
     return tag(
         "form",
@@ -156,7 +145,11 @@ def dead(
         )
         if may_write()
         else None,
-        tag("ul", [tag("li", _dead_letter_card(name, letter)) for letter in letters], class_="letters"),
+        tag(
+            "ul",
+            [tag("li", _dead_letter_card(name, letter, selection)) for letter in letters],
+            class_="letters",
+        ),
         next_page_link(name, "dead", selection, letters),
         method="post",
     )
@@ -170,10 +163,10 @@ def _requeue_all(count: int, now_ms: int) -> Html:
     )
 
 
-def _dead_letter_card(name: str, letter: DeadLetter) -> Html:
+def _dead_letter_card(name: str, letter: DeadLetter, selection: Selection | None) -> Html:
     facts: list[Content] = [
         letter.group
-        and ["lane ", job_lane_link(name, "dead", letter.group, letter.payload, letter.task_name)],
+        and ["lane ", job_lane_link(name, "dead", letter.group, letter.payload, letter.task_name, selection)],
         format_count(letter.claims, "claim"),
         f"{format_count(letter.stalled, 'lease')} expired" if letter.stalled else None,
     ]

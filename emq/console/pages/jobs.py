@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from urllib.parse import quote
 
 from ...ids import parse
-from ...monitoring.display import format_count, format_timestamp, text
+from ...monitoring.display import describe_scope, format_count, format_timestamp, text
 from ...monitoring.fleet import CANCELLED_RUN_NOTE, Start
 from ...monitoring.previews import Excerpt
-from ...monitoring.work_names import work_name
 from ...queue.dead_letter_log import task_name
 from ...queue.selection import Selection
 from ...queue.settling import ERROR_LENGTH
@@ -40,12 +40,14 @@ from .parts import (
     task_link,
 )
 
-_EMPTY_MESSAGES = {
-    "pending": "No waiting jobs.",
-    "active": "No active jobs.",
-    "scheduled": "No scheduled jobs.",
-    "parents": "No jobs are waiting for children.",
+_NOUNS = {
+    "pending": "waiting jobs",
+    "active": "active jobs",
+    "scheduled": "scheduled jobs",
+    "retrying": "retrying jobs",
+    "parents": "jobs waiting for children",
 }
+_TIME_COLUMNS = {"active": ["Started", "Worker", "Lease expires"], "scheduled": ["Due"], "retrying": ["Due"]}
 
 
 def jobs(
@@ -56,40 +58,49 @@ def jobs(
     starts: Mapping[str, Start],
 ) -> Html:
     """Render one page of the jobs in a state."""
-    time_columns = {"active": ["Started", "Worker", "Lease expires"], "scheduled": ["Due"]}.get(state, [])
+    time_columns = _TIME_COLUMNS.get(state, [])
     columns = ("Job", "Lane", "Enqueued", *time_columns, "Claims", "Payload")
     rows: list[Sequence[Content]] = [
         (
             job_link(name, job.id),
-            job.group and job_lane_link(name, state, job.group, job.payload),
+            job.group and job_lane_link(name, state, job.group, job.payload, within=selection),
             ago(job.minted_ms),
             *(_start_cells(starts.get(job.id)) if state == "active" else []),
             *([ago(job.due_ms)] if time_columns else []),
             job.claims,
             [
-                preview(job.payload, list_url(name, state, Selection(task_name(job.payload) or ""))),
+                preview(
+                    job.payload,
+                    list_url(
+                        name, state, replace(selection or Selection(), task=task_name(job.payload) or "")
+                    ),
+                ),
                 job.reason and tag("p", text(job.reason, PREVIEW_CHARS), class_="bad"),
             ],
         )
         for job in job_rows
     ]
     return join(
-        table(columns, rows, _EMPTY_MESSAGES[state]), next_page_link(name, state, selection, job_rows)
+        table(columns, rows, f"No {_NOUNS[state]}{describe_scope(name, selection)}."),
+        next_page_link(name, state, selection, job_rows),
     )
 
 
 def task_actions(
-    queue: str, task: str, jobs: TaskJobs, caveats: Sequence[str], remember: Callable[[Sequence[str]], str]
+    queue: str,
+    selection: Selection,
+    jobs: TaskJobs,
+    caveats: Sequence[str],
+    to_field: Callable[[Sequence[str]], str],
 ) -> Html:
-    """Render the counts of a task's unfinished jobs, and buttons that retry or remove them.
+    """Render the counts of a task's or a lane's unfinished jobs, and buttons that retry or remove them.
 
-    ``remember`` stores the ids that a button has counted, and returns their key.
+    ``to_field`` returns the form field that stands for the ids that a button has counted.
     """
 
     def form(verb: str, action: str, ids: Sequence[str], note: str, style: str, **fields: str) -> Content:
-        question = f"{verb} {format_count(len(ids), 'job')} of {text(work_name(queue, task))} {note}"
-        submit = button(f"{verb} {len(ids):,}", action, confirm=question, key="".join(fields), class_=style)
-        return row_form(submit, task=quote(task), counted=remember(ids), **fields) if ids else None
+        question = f"{verb} {format_count(len(ids), 'job')}{describe_scope(queue, selection)} {note}"
+        return counted_form(verb, action, question, len(ids), selection, to_field(ids), style, **fields)
 
     due, every = jobs.removable(delayed=False), jobs.removable(delayed=True) if jobs.delayed else []
     delayed_note = ["Delayed jobs stay."] if jobs.delayed else []
@@ -101,6 +112,22 @@ def task_actions(
         form("Remove all", "remove-task", every, " ".join(["permanently?", *caveats]), "bad", delayed="1"),
         class_="pager",
     )
+
+
+def counted_form(
+    verb: str,
+    action: str,
+    question: str,
+    count: int,
+    selection: Selection,
+    counted: str,
+    style: str,
+    **fields: str,
+) -> Html | None:
+    """Render a button that acts on the ``count`` selected jobs for which ``counted`` stands, if there are any."""
+    submit = button(f"{verb} {count:,}", action, confirm=question, key="".join(fields), class_=style)
+    lane = {"lane": selection.lane} if selection.lane else {}
+    return row_form(submit, task=quote(selection.task), counted=counted, **lane, **fields) if count else None
 
 
 def _start_cells(start: Start | None) -> list[Content]:

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from urllib.parse import urlencode
 
 from ...ids import is_valid
 from ...monitoring.display import (
+    UNUSED_LANE_NOTE,
     describe_lane,
     format_count,
     format_run,
@@ -22,6 +24,7 @@ from ...queue.lane_names import read_name
 from ...queue.selection import Selection
 from ...queue.views import DeadLetter, Failure, JobRow, LaneRow
 from ..markup import (
+    Content,
     Html,
     ago,
     button,
@@ -36,13 +39,7 @@ JOBS_PER_PAGE = 25
 
 PREVIEW_CHARS, DETAIL_CHARS = 300, 20_000
 
-_LANE_PAGES = {
-    "lanes": "Settings",
-    "pending": "Waiting",
-    "active": "Active",
-    "scheduled": "Scheduled",
-    "dead": "Dead letters",
-}
+_OPEN_LANES = 6
 
 
 def job_link(queue: str, id: str, label: str = "") -> Html:
@@ -127,26 +124,35 @@ def filter_note(queue: str, state: str, selection: Selection | None) -> Html | N
     task = [" of ", tag("b", text(work_name(queue, selection.task)))] if selection.task else None
     lane = [" in lane ", tag("b", lane_name(selection.lane), class_="lane")] if selection.lane else None
     show_all = tag("a", "Show all", href=list_url(queue, state, None))
-    return join(
-        tag("p", "Only the jobs", task, lane, error, ". ", show_all),
-        lane_pages(queue, state, selection.lane) if selection.lane else None,
+    return tag("p", "Only the jobs", task, lane, error, ". ", show_all)
+
+
+def unused_lane_note(queue: str, lane: str, is_in_use: bool | None) -> Html | None:
+    """Warn that a lane may be mistyped. ``is_in_use`` is None if not all of the queue's jobs were examined."""
+    if is_in_use:
+        return None
+    if is_in_use is None:
+        return tag("p", f"Lane {lane_name(lane)} {UNUSED_LANE_NOTE}.", class_="note")
+    message = f"{queue} has no lane {lane_name(lane)}: it has no job and no setting. Check its spelling and capitals."
+    return tag("p", message, class_="note")
+
+
+def lane_search(queue: str, tab: str, task: str = "") -> Html:
+    """Render the box that restricts a page to one lane."""
+    field = tag("input", name="lane", placeholder="Lane", aria_label="Name of a lane", required=True, size=16)
+    kept = tag("input", type="hidden", name="task", value=task) if task else None
+    return tag(
+        "form", field, kept, tag("button", "Show lane"), action=f"/queue/{queue}/{tab}", class_="pager"
     )
 
 
-def lane_pages(queue: str, current: str, lane: str) -> Html:
-    """Link to the other pages about one lane."""
-    links = [
-        tag("a", label, href=list_url(queue, tab, Selection(lane=lane)), class_="button")
-        for tab, label in _LANE_PAGES.items()
-        if tab != current
-    ]
-    return tag("nav", tag("span", "This lane:"), links, class_="pager", aria_label="Pages of this lane")
-
-
-def lane_search(queue: str, tab: str) -> Html:
-    """Render the box that restricts a page to one lane."""
-    field = tag("input", name="lane", placeholder="Lane", aria_label="Name of a lane", required=True, size=16)
-    return tag("form", field, tag("button", "Show lane"), action=f"/queue/{queue}/{tab}", class_="pager")
+def lane_table(columns: Sequence[str], rows: Sequence[Sequence[Content]], lane_count: int) -> Html:
+    """Render the largest of ``lane_count`` lanes. All but the first few are collapsed."""
+    first, others = rows[:_OPEN_LANES], rows[_OPEN_LANES:]
+    omitted = f"Only the {len(rows):,} largest are listed. To see another lane, enter its name."
+    rest = join(table(columns, others), tag("p", omitted) if lane_count > len(rows) else None)
+    label = format_count(lane_count - len(first), "more lane")
+    return join(table(columns, first), collapsed(label, rest) if others else None)
 
 
 def preview(payload: bytes, url: str = "") -> Html:
@@ -167,15 +173,26 @@ def failures(attempts: Sequence[Failure], traceback: str) -> Html:
     )
 
 
-def lane_link(queue: str, tab: str, group: str, name: str | None, task: str | None = None) -> Html:
-    """Render a lane with its name, task or priority, as a link to its part of a tab."""
-    url = list_url(queue, tab, Selection(lane=name or group)) if is_valid(group) else None
+def lane_link(
+    queue: str,
+    tab: str,
+    group: str,
+    name: str | None,
+    task: str | None = None,
+    within: Selection | None = None,
+) -> Html:
+    """Render a lane with its name, task or priority, as a link to its part of a tab that is filtered by ``within``."""
+    url = (
+        list_url(queue, tab, replace(within or Selection(), lane=name or group)) if is_valid(group) else None
+    )
     return tag("a", describe_lane(group, task, name), href=url, title=group, class_="lane")
 
 
-def job_lane_link(queue: str, tab: str, group: str, payload: bytes, task: str | None = None) -> Html:
+def job_lane_link(
+    queue: str, tab: str, group: str, payload: bytes, task: str | None = None, within: Selection | None = None
+) -> Html:
     """Like `lane_link`, with the name in a job's payload."""
-    return lane_link(queue, tab, group, read_name(group, payload), task)
+    return lane_link(queue, tab, group, read_name(group, payload), task, within)
 
 
 def lane_label(queue: str, lane: LaneRow, task: str | None) -> Html:

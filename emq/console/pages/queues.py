@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from difflib import get_close_matches
 from itertools import groupby
 from operator import attrgetter
 
@@ -16,9 +17,11 @@ from ...queue.views import LaneRow
 from ..history import History
 from ..markup import (
     Html,
+    button,
     chart,
     definition_list,
     join,
+    row_form,
     sparkline,
     table,
     tag,
@@ -28,6 +31,7 @@ from .parts import (
     lane_label,
     list_url,
     pause_button,
+    queue_link,
     search_form,
 )
 
@@ -36,11 +40,15 @@ TABS = {
     "pending": "Waiting",
     "active": "Active",
     "scheduled": "Scheduled",
+    "retrying": "Retrying",
     "parents": "Flows",
     "dead": "Dead letters",
     "lanes": "Lanes",
     "repeats": "Repeats",
 }
+
+LIST_TABS = ("pending", "active", "scheduled", "retrying", "parents", "dead")
+"""The tabs that list jobs, and can be filtered by task and by lane."""
 
 
 def queues(history: History, status: Status) -> Html:
@@ -123,8 +131,13 @@ def _card(name: str, sample: Snapshot, trends: Trends, worker_count: int, is_aba
     )
 
 
-def head(name: str, tab: str, sample: Snapshot) -> Html:
-    """Render a queue's name, controls and tabs."""
+def head(
+    name: str, tab: str, sample: Snapshot, selection: Selection | None = None, is_lane_paused: bool = False
+) -> Html:
+    """Render a queue's name, controls and tabs.
+
+    On a filtered page, the tabs and the button keep to the filter, and the whole queue's counts are left out.
+    """
     counts = sample.counts
     totals = {
         "pending": counts.waiting,
@@ -138,9 +151,9 @@ def head(name: str, tab: str, sample: Snapshot) -> Html:
             "a",
             label,
             [" ", tag("b", totals[path], class_="bad" if path == "dead" else None)]
-            if totals.get(path)
+            if totals.get(path) and selection is None
             else None,
-            href=f"/queue/{name}/{path}".rstrip("/"),
+            href=_tab_url(name, path, selection),
             aria_current="page" if path == tab else None,
         )
         for path, label in TABS.items()
@@ -152,11 +165,44 @@ def head(name: str, tab: str, sample: Snapshot) -> Html:
             tag("h1", name),
             tag("em", "paused") if sample.paused else None,
             search_form(f"/queue/{name}/job"),
-            tag("form", pause_button(sample.paused), method="post", action=f"/queue/{name}"),
+            _pause_form(name, tab, sample, selection, is_lane_paused),
             class_="title",
         ),
         tag("nav", tag("div", tabs), class_="tabs", aria_label="Pages of this queue"),
     )
+
+
+def _tab_url(name: str, tab: str, selection: Selection | None) -> str:
+    if selection and tab in LIST_TABS:
+        return list_url(name, tab, Selection(selection.task, lane=selection.lane))
+    if selection and tab == "lanes":
+        return list_url(name, tab, Selection(lane=selection.lane))
+    return f"/queue/{name}/{tab}".rstrip("/")
+
+
+def _pause_form(
+    name: str, tab: str, sample: Snapshot, selection: Selection | None, is_lane_paused: bool
+) -> Html | None:
+    if selection is None:
+        return tag("form", pause_button(sample.paused), method="post", action=f"/queue/{name}")
+    if (
+        selection.task or tab == "lanes"
+    ):  # a task cannot be paused, and a lane's settings have their own button
+        return None
+    submit = (
+        button("Resume lane", "resume-lane", class_="good")
+        if is_lane_paused
+        else button("Pause lane", "pause-lane")
+    )
+    return row_form(submit, lane=selection.lane)
+
+
+def unknown_note(name: str, known_names: Iterable[str]) -> Html:
+    """Warn that a queue may be mistyped, and link to the one that was probably meant."""
+    similar = [
+        [" Did you mean ", queue_link(other), "?"] for other in get_close_matches(name, known_names, 1)
+    ]
+    return tag("p", f"This server has no queue {name}: it has no jobs or workers.", similar, class_="note")
 
 
 def overview(

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 from urllib.parse import quote
 
 from ...limits import REPEAT_CHARS
 from ...monitoring.display import (
-    UNUSED_LANE_NOTE,
+    DECLARED_REPEAT_ADVICE,
     format_due,
     format_rate,
     format_schedule,
@@ -33,10 +33,10 @@ from ..markup import (
 from .parts import (
     PREVIEW_CHARS,
     lane_label,
-    lane_pages,
     last_run,
     pause_button,
     preview,
+    unused_lane_note,
 )
 
 
@@ -55,12 +55,11 @@ def lanes(queue: str, lane_rows: Sequence[LaneRow], tasks: Mapping[str, str]) ->
         for lane in lane_rows
     ]
     columns = ("Lane", "Waiting", "Active", "Limit", "Rate", "Weight", "")
-    return table(columns, rows, "No lane has jobs, a limit or a pause.")
+    return table(columns, rows, "No lane has waiting or active jobs, a limit or a pause.")
 
 
-def lane(queue: str, chosen: str, row: LaneRow, tasks: Mapping[str, str], is_in_use: bool) -> Html:
+def lane(queue: str, chosen: str, row: LaneRow, tasks: Mapping[str, str], is_in_use: bool | None) -> Html:
     """Render the counts and settings of one lane."""
-    note = f"Lane {lane_name(chosen)} {UNUSED_LANE_NOTE}."
     return join(
         tag(
             "p",
@@ -69,18 +68,17 @@ def lane(queue: str, chosen: str, row: LaneRow, tasks: Mapping[str, str], is_in_
             ". ",
             tag("a", "Show all", href=f"/queue/{queue}/lanes"),
         ),
-        lane_pages(queue, "lanes", chosen),
-        None if is_in_use else tag("p", note, class_="note"),
+        unused_lane_note(queue, chosen, is_in_use),
         lanes(queue, [row], tasks),
     )
 
 
-def repeats(queue: str, repeat_rows: Sequence[Repeat], runs: Mapping[str, Run]) -> Html:
-    """Return a table of repeats, each with its last run and with buttons to run and to cancel it."""
-    buttons = (
-        button("Run now", "run"),
-        collapsed("Cancel", button("Cancel this repeat", "cancel", class_="bad")),
-    )
+def repeats(
+    queue: str, repeat_rows: Sequence[Repeat], runs: Mapping[str, Run], declared: Container[str]
+) -> Html:
+    """Return a table of repeats, each with its last run and its buttons. A ``declared`` one cannot be cancelled."""
+    cancel = collapsed("Cancel", button("Cancel this repeat", "cancel", class_="bad"))
+    advice = collapsed("Set in code", tag("p", f"A task declares this repeat. {DECLARED_REPEAT_ADVICE}"))
     rows = [
         (
             text(repeat.name, PREVIEW_CHARS),
@@ -90,7 +88,13 @@ def repeats(queue: str, repeat_rows: Sequence[Repeat], runs: Mapping[str, Run]) 
                 repeat.group and tag("small", f"lane {lane_of_job(repeat.group, repeat.payload)}"),
             ],
             # Percent-encode the name, so that control characters survive the round trip through the form.
-            row_form(buttons, quoted_name=quote(repeat.name)) if len(repeat.name) <= REPEAT_CHARS else None,
+            row_form(
+                button("Run now", "run"),
+                advice if repeat.name in declared else cancel,
+                quoted_name=quote(repeat.name),
+            )
+            if len(repeat.name) <= REPEAT_CHARS
+            else None,
         )
         for repeat in repeat_rows
     ]

@@ -69,6 +69,24 @@ async def fail(jobs, *payloads, error="SMTPError: refused", max_attempts=1):
     return ids
 
 
+async def retry_in(jobs, *lanes, max_attempts=9):
+    """Fail one job in each of these lanes, and return the ids. No other job may be claimable."""
+    ids = emq.mint_many("JOB", len(lanes))
+    await jobs.lanes.enqueue_many([(lane, id, call("deliver")) for lane, id in zip(lanes, ids, strict=True)])
+    for claim in await jobs.lanes.claim_batch(len(ids)):
+        await jobs.retry(
+            claim.id, claim.token, max_attempts=max_attempts, error="HTTPError: 503", delay_ms=600_000
+        )
+    return ids
+
+
+async def stage_retries(jobs):
+    """Give 200 lanes a delayed job each. Return the ids of acme's three retries, and of bolt's one."""
+    for lane in (*(f"customer-{number}" for number in range(199)), "acme"):
+        await jobs.lanes.enqueue_in(lane, emq.mint("JOB"), call("remind"), delay_ms=86_400_000)
+    return await retry_in(jobs, "acme", "acme", "acme"), await retry_in(jobs, "bolt")
+
+
 def forms(page):
     """Return the label of each form's first button, and the form's hidden fields."""
     return [

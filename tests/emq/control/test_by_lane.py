@@ -119,9 +119,9 @@ async def test_a_page_of_one_lane_has_no_button_that_reaches_another(conn, jobs,
     waiting = await get(site, f"queue/{queue}/pending", lane="acme", task="deliver")
 
     assert [(label, fields["lane"]) for label, fields in forms(dead)] == [
-        (f"Requeue {count}", "acme") for count in (1, 1, 2)
+        (label, "acme") for label in ("Pause lane", "Requeue 1", "Requeue 1", "Requeue 2")
     ]
-    assert forms(waiting) == []
+    assert [(label, fields["lane"]) for label, fields in forms(waiting)] == [("Remove 1", "acme")]
     assert "bolt" not in words(dead) + words(waiting)
     assert "no setting" in words(await get(site, f"queue/{queue}/lanes", lane="Acme"))
     assert "no setting" not in words(await get(site, f"queue/{queue}/lanes", lane="acme"))
@@ -164,7 +164,7 @@ async def test_commands_show_names_and_requeue_one_lane(jobs, letters, emq_):
         (ids[n], MARKUP, {"event": n}) for n in (0, 2)
     ]
     assert "has the lane Bolt" in (await emq_("requeue", "--lane", "Bolt")).stderr
-    await emq_("requeue", "--lane", "bolt", "--task", "deliver", "--retries", code=2)
+    await emq_("requeue", "--lane", "bolt", "--task", "deliver", "--retries", "--all", code=2)
     await emq_("requeue", "--lane", MARKUP)
 
     assert await letters.ids() == [ids[1]]
@@ -200,7 +200,7 @@ async def test_a_lane_is_in_use_and_named_whatever_the_state_of_its_job(jobs, em
         assert "warning" not in (await emq_("pause", "--lane", lane)).stderr
 
     names = {row.get("lane_name") for row in lines(await emq_("lanes", "--json"))}
-    assert names == {"dead", "active", "delayed", numeric, None}
+    assert names == {"dead", "active", "delayed", numeric, "weighted"}
 
 
 async def test_requeue_all_leaves_out_the_lanes_that_failed_after_the_page_was_read(conn, jobs, queue):

@@ -14,7 +14,7 @@ from emq import console
 from emq.cli.console import read_token
 from emq.console.pages import TABS
 from emq.console.site import Request
-from tests.emq.control.console import FOREIGN_COOKIES, get, scrape, send
+from tests.emq.control.console import FOREIGN_COOKIES, ask, get, scrape, send
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A
 from tests.support.console_login import login_cookie, without_token
@@ -56,6 +56,18 @@ async def test_a_program_without_cookies_can_fetch_the_printed_address(make: Mak
             page = (await asyncio.to_thread(response.read)).decode()
 
     assert (queue in page, printed.partition("=")[2] in page) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("asked", "target"),
+    [("/queue/mail/dead?lane=a+b", "/queue/mail/dead?lane=a+b"), ("/%2Fother.test/%5C", "/other.test/%5C")],
+    ids=["deep link", "no other host"],
+)
+async def test_a_login_leads_to_the_page_that_was_asked_for(address: str, asked: str, target: str) -> None:
+    form = await asyncio.to_thread(lambda: ask(address, "GET", asked).read().decode())
+
+    assert f'action="{target}"' in form
+    assert (await send(address, "POST", target, f"token={TOKEN}")).headers["Location"] == target
 
 
 async def test_a_configured_token_is_not_in_the_printed_address(address: str) -> None:

@@ -312,3 +312,33 @@ async def test_a_refused_removal_looks_different_from_a_success(operator, jobs):
         )
 
     assert colours[0] != colours[1]
+
+
+async def test_a_double_click_acts_once(operator, jobs):
+    await fail(jobs, call("mail"), call("mail"))
+    page, posts = await operator.open(f"/queue/{jobs.name}/dead"), asyncio.Queue()
+    await page.get_by_label("Select all 2").check()
+    await page.route("**/dead", posts.put)
+    submissions = []
+    page.on("console", lambda message: submissions.append(message.text))
+    # The response is held back, so the second click finds the same page.
+    await page.evaluate("""() => {
+      const button = document.querySelector("button[value=requeue]");
+      document.addEventListener("submit", (event) => console.log(event.defaultPrevented ? "ignored" : "sent"));
+      button.click();
+      button.click();
+    }""")
+    await (await posts.get()).continue_()
+
+    await expect(page.get_by_role("status")).to_have_text("Requeued 2 jobs.")
+    assert submissions == ["sent", "ignored"]
+
+    # Here the first click has loaded a page that has Resume where Pause was.
+    await page.get_by_role("button", name="Pause").click()
+    await expect(page.get_by_role("button", name="Resume")).to_be_visible()
+    await page.evaluate(
+        "document.addEventListener('submit', (event) => { event.preventDefault(); window.sent = true; })"
+    )
+    await page.mouse.down(click_count=2)
+    await page.mouse.up(click_count=2)
+    assert await page.evaluate("window.sent") is None
