@@ -115,7 +115,7 @@ if TYPE_CHECKING:
     from .queue.views import Ages, DeadLetter, Failure, State, Throughput
     from .worker.leasing.lease_keeper import LeaseKeeper
     from .worker.options import WorkerOptions
-    from .worker.tasks.apps import tasks
+    from .worker.tasks.app_workload import tasks
     from .worker.worker import Worker
 
 __version__ = "0.13.0"  # the Codemojex game reports this version too
@@ -260,7 +260,7 @@ _LAZY_IMPORTS = {
     "metrics": "metrics",
     "sqlalchemy": "sqlalchemy",
     "sync": "sync",
-    "tasks": "worker.tasks.apps",
+    "tasks": "worker.tasks.app_workload",
 }
 
 # What to use instead of a name that a reader may expect.

@@ -13,8 +13,8 @@ from django.conf import settings
 from ..worker.workload import Workload
 from .discovery import log_skipped_modules
 from .framework import task_backends
-from .handler import project_workload
 from .project import PROJECT, project_stamp
+from .project_workload import project_workload
 from .schedules import schedules_of
 from .signalling import warn_of_unsent_signals
 

@@ -24,8 +24,8 @@ from ..results import Again, Dead, Later, Result, described, ungrouped
 from ..worker.fates import Fate, fate_of
 from ..worker.interruptions import was_interrupted
 from ..worker.slots import start_with
-from ..worker.tasks.handler import cannot_run
 from ..worker.tasks.runner import Runner
+from ..worker.tasks.task_workload import cannot_run
 from ..worker.workload import Workload
 from .calls import Call, as_stored
 from .declarations import check_arguments, options_of

@@ -22,11 +22,11 @@ from ..redirection import url_in_use
 from ..testing._parts import LoneWorker
 from ..testing._runs import run_queues
 from ..worker.options import WorkerOptions
-from ..worker.tasks.apps import tasks
+from ..worker.tasks.app_workload import tasks
 from .backend import EmqBackend
 from .declarations import DEFAULT_ATTEMPTS
 from .framework import task_backends
-from .handler import project_workload
+from .project_workload import project_workload
 from .records import of_unsent
 
 _APP_OPTIONS = WorkerOptions(concurrency=1, backoff=fixed(0))

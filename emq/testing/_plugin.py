@@ -13,7 +13,7 @@ from ..client import connect
 from ..embedded.temporary import empty_process_server
 from ..monitoring.stats import WorkerStats
 from ..queue.connector import Connector
-from ..worker.tasks.apps import tasks
+from ..worker.tasks.app_workload import tasks
 from ._isolator import Isolator, redirecting_all_to
 from ._redirection import private_server_url
 from ._runs import run_queues, run_until_empty

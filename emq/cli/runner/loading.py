@@ -40,7 +40,7 @@ def load_handler(path: str, *, has_middleware: bool = False) -> Any:
     """
     from ...app.app_task import AppTask
     from ...app.application import App
-    from ...worker.tasks.apps import tasks
+    from ...worker.tasks.app_workload import tasks
 
     handler = _load(path, "the handler")
     try:

@@ -151,7 +151,7 @@ async def test_a_shutdown_that_kills_a_task_finishes_it(jobs, finished, monkeypa
 
     from emq.django.records import load
 
-    monkeypatch.setattr("emq.django.handler.load", load_slowly)
+    monkeypatch.setattr("emq.django.project_workload.load", load_slowly)
 
     async def hang() -> None:
         worker.stop(grace_ms=0)

@@ -33,5 +33,5 @@ async def _run(job: emq.HeldJob) -> object:
 workload = Workload(run=_run, policy_for=_policy_for)
 
 if queues := os.environ[HOOKS_VARIABLE].split():
-    workload.apps, workload.queues = _tasks.apps, queues  # only the worker of an app delivers hooks
+    workload.apps, workload.queues = _tasks.app_workload, queues  # only the worker of an app delivers hooks
     hooks.crash_while_enqueueing(CRASH_CODE)

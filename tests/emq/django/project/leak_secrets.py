@@ -39,7 +39,7 @@ django.setup()
 logging.basicConfig(level=logging.DEBUG)
 
 from emq.django.framework import PACKAGE  # noqa: E402
-from emq.django.handler import project_workload  # noqa: E402
+from emq.django.project_workload import project_workload  # noqa: E402
 
 django_task = sys.modules[PACKAGE].task
 ARGUMENT, RESULT = os.environ["ARGUMENT"], os.environ["RESULT"]

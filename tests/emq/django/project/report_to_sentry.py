@@ -17,7 +17,7 @@ def show(event, hint):
 
 
 async def work(url):
-    from emq.django.handler import project_workload
+    from emq.django.project_workload import project_workload
 
     async with emq.connect(url) as conn:
         options = emq.WorkerOptions(concurrency=1, max_attempts=1)

@@ -26,7 +26,7 @@ import emq
 from emq.app.options import TaskOptions
 from emq.django import EmqBackend, options, report_progress
 from emq.django.calls import as_sent, as_stored, to_json
-from emq.django.handler import project_workload
+from emq.django.project_workload import project_workload
 from emq.django.schedules import schedules_of
 from emq.errors import Died, MalformedArgument
 from emq.integrations.django.connections import fresh_connections

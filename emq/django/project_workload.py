@@ -9,8 +9,8 @@ from typing import Any
 
 from ..queue.priorities import DJANGO_RANKS
 from ..queue.queue import Queue
-from ..worker.tasks.handler import TaskHandler
 from ..worker.tasks.runner import Runner
+from ..worker.tasks.task_workload import TaskHandler
 from ..worker.workload import Workload
 from .declarations import discover, find
 from .execution import DjangoRunner, take_signalled_failure

@@ -20,9 +20,9 @@ from ...results import WAIT_FOR_WORKER
 from ...support.wrappers import wrapper_above
 from ..workload import Workload
 from .batch_runner import BatchRunner
-from .handler import TaskHandler
 from .processes import ProcessPool, ProcessRunner, system_refusal
 from .runner import Runner
+from .task_workload import TaskHandler
 
 T = TypeVar("T")
 
