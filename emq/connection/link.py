@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import functools
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
@@ -26,6 +27,7 @@ class Link:
     """The connections and the background work of one `Transport`, which sends its requests through them.
 
     Attributes:
+        loop: the event loop that the connections belong to.
         database: the number of the server's database.
         topology: finds the server for each slot.
         pool: limits the number of connections in use.
@@ -34,6 +36,7 @@ class Link:
     """
 
     def __init__(self, endpoint: Endpoint, topology: Topology) -> None:
+        self.loop = asyncio.get_running_loop()
         self.database: int = endpoint.options.get("db", 0)
         self.topology = topology
         self.pool = Pool(endpoint.max_connections)

@@ -76,7 +76,6 @@ class Transport:
         endpoint = parse_url(url)
         self._timeout_s = endpoint.socket_timeout_s
         self._migration_timeout_s = endpoint.migration_timeout_s
-        self._loop = asyncio.get_running_loop()
         self._pool = link.pool
         self._closed = False
 
@@ -366,7 +365,7 @@ class Transport:
         self._check_loop()
 
     def _check_loop(self) -> None:
-        if asyncio.get_running_loop() is not self._loop:
+        if asyncio.get_running_loop() is not self.link.loop:
             # Raise `Closed`, because callers give up when they get it. After its base class `NotSent` they retry, and
             # since this error is permanent, they would retry forever.
             raise Closed(

@@ -10,16 +10,34 @@ import django
 from django.apps import apps
 from django.conf import settings
 
-from ..worker.workload import Workload
+from ..queue.declarations import Declarations
+from ..queue.queue import Queue
 from .discovery import log_skipped_modules
 from .framework import task_backends
 from .project import PROJECT, project_stamp
-from .project_workload import project_workload
+from .project_workload import ProjectWorkload
 from .schedules import schedules_of
 from .signalling import warn_of_unsent_signals
 
 
-def __getattr__(name: str) -> Workload:
+class BackendWorkload(ProjectWorkload):
+    """The tasks as a deployed worker runs them for one backend: with their schedules, and only this project's jobs."""
+
+    project = PROJECT
+
+    def __init__(self, alias: str, turn: asyncio.Lock | None = None) -> None:
+        super().__init__([task_backends[alias]], turn)
+        self._alias = alias
+
+    def declarations(self, queue: Queue) -> Declarations:
+        return schedules_of(queue, self._alias)
+
+    def log_setup(self) -> None:
+        log_skipped_modules()
+        warn_of_unsent_signals()
+
+
+def __getattr__(name: str) -> BackendWorkload:
     """Build a handler when a worker process asks for it, so that importing this module needs no settings."""
     kind, _, alias = name.partition(":")
     if kind not in ("handler", "serial_handler") or not alias:
@@ -30,18 +48,7 @@ def __getattr__(name: str) -> Workload:
     if not settings.LOGGING:
         logger = logging.getLogger("django")
         logger.handlers = [handler for handler in logger.handlers if handler.name != "console"]
-    turn = asyncio.Lock() if kind == "serial_handler" else None
-    alias = bytes.fromhex(alias).decode()
     project_stamp()  # wait for it now, because the worker accepts every job while it is unknown
-    return project_workload(
-        [task_backends[alias]],
-        project=PROJECT,
-        turn=turn,
-        declarations=lambda queue: schedules_of(queue, alias),
-        log_setup=_log_setup,
+    return BackendWorkload(
+        bytes.fromhex(alias).decode(), asyncio.Lock() if kind == "serial_handler" else None
     )
-
-
-def _log_setup() -> None:
-    log_skipped_modules()
-    warn_of_unsent_signals()

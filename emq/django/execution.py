@@ -19,6 +19,7 @@ from ..app.definition import TaskDefinition
 from ..app.job import HeldJob
 from ..errors import EmqError, LeaseLost
 from ..integrations.django.state import with_own_state
+from ..outbox.store import RunBlocking
 from ..queue.dropped_calls import call_checked
 from ..results import Again, Dead, Later, Result, described, ungrouped
 from ..worker.fates import Fate, fate_of
@@ -26,7 +27,6 @@ from ..worker.interruptions import was_interrupted
 from ..worker.slots import start_with
 from ..worker.tasks.runner import Runner
 from ..worker.tasks.task_workload import cannot_run
-from ..worker.workload import Workload
 from .calls import Call, as_stored
 from .declarations import check_arguments, options_of
 from .framework import InvalidTask, base, signals
@@ -44,13 +44,13 @@ _signalled_failures: set[tuple[str, int]] = set()
 class DjangoRunner(Runner):
     """Runs the jobs of one Django task. Its emq task has a `Call` as its only argument."""
 
-    def __init__(self, declared: Any, workload: Workload) -> None:
+    def __init__(self, declared: Any, in_test_thread: RunBlocking | None) -> None:
         options, path = options_of(declared), declared.module_path
         task: TaskDefinition[..., ..., Any] = TaskDefinition(
             _signature, name=path, attempts=options.attempts, timeout=options.timeout, backoff=options.backoff
         )
         task.options, task.is_async = options, inspect.iscoroutinefunction(declared.func)
-        super().__init__(task, workload=workload)
+        super().__init__(task, in_test_thread=in_test_thread)
         self._declared = declared
 
     async def outcome(self, job: HeldJob, values: Any) -> Result:

@@ -22,11 +22,11 @@ from ..redirection import url_in_use
 from ..testing._parts import LoneWorker
 from ..testing._runs import run_queues
 from ..worker.options import WorkerOptions
-from ..worker.tasks.app_workload import tasks
+from ..worker.tasks.app_workload import AppWorkload
 from .backend import EmqBackend
 from .declarations import DEFAULT_ATTEMPTS
 from .framework import task_backends
-from .project_workload import project_workload
+from .project_workload import ProjectWorkload
 from .records import of_unsent
 
 _APP_OPTIONS = WorkerOptions(concurrency=1, backoff=fixed(0))
@@ -70,8 +70,8 @@ def run_tasks(*apps: App, skip_delays: bool | Duration = False) -> None:
             "run_tasks needs an emq.App, or 'emq.django.EmqBackend' in the TASKS setting"
         )
 
-    django_handler, app_handler = project_workload(backends, in_test_thread=_in_test_thread), tasks(*apps)
-    app_handler.in_test_thread = _in_test_thread
+    django_handler = ProjectWorkload(backends, in_test_thread=_in_test_thread)
+    app_handler = AppWorkload(apps, in_test_thread=_in_test_thread)
     django_queues = sorted(
         {(backend.active_url, name) for backend in backends for name in backend.queue_names()}
     )
@@ -83,8 +83,9 @@ def run_tasks(*apps: App, skip_delays: bool | Duration = False) -> None:
 
     def workers_of(queue: Queue, options: WorkerOptions) -> list[Callable[[], LoneWorker]]:
         """Return the workers of a queue. The ``options`` carry the state of the apps' lifespan."""
-        for_apps = partial(LoneWorker, queue, app_handler, options=options, owns=is_for_apps)
-        for_django = partial(LoneWorker, queue, django_handler, options=_DJANGO_OPTIONS, owns=_is_for_django)
+        in_test = partial(LoneWorker, in_test_thread=_in_test_thread)
+        for_apps = partial(in_test, queue, app_handler, options=options, owns=is_for_apps)
+        for_django = partial(in_test, queue, django_handler, options=_DJANGO_OPTIONS, owns=_is_for_django)
         has_django_tasks = any(name == queue.name for _, name in django_queues)
         return [*([for_apps] if apps else []), *([for_django] if has_django_tasks else [])]
 

@@ -230,7 +230,7 @@ class EventPublisher:
             self._buffered_count -= len(dropped_jobs)
         self._has_events.set()
 
-    async def finish(self, within_s: float) -> None:
+    async def flush_within(self, within_s: float) -> None:
         """Publish the remaining events, waiting at most ``within_s`` seconds."""
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(within_s):

@@ -5,9 +5,8 @@ It waits for no other worker, adds no jobs in the background, and leaves nothing
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable, Sequence
-from dataclasses import fields
-from typing import Any
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any, cast
 
 from ..app.job import HeldJob
 from ..outbox.database import Connection, Database
@@ -17,28 +16,50 @@ from ..queue.connector import Connector
 from ..queue.declarations import Declarations
 from ..queue.queue import Queue
 from ..results import Again, Claim, Unrunnable
+from ..worker.claimer import Claimer
 from ..worker.handlers import Outcomes, Work
 from ..worker.upkeep.heartbeat import Heartbeat
-from ..worker.worker import Worker
+from ..worker.worker import GroupedWorker
 from ..worker.workload import Workload
 
 MAX_RATE_WAIT_S = 5.5
 """The longest wait for a rate limit. It is a little over five seconds, because the limiter may add 2% to a period."""
 
 
-class LoneWorker(Worker):
+class _ImpatientClaimer(Claimer):
+    """Treats a job that a rate limit delays for long like one that is due later: it leaves it in the queue."""
+
+    async def claim(self, capacity: int) -> bool:
+        has_claimed = await super().claim(capacity)
+        if (self.wait_s or 0) > MAX_RATE_WAIT_S:
+            self.wait_s = None
+        return has_claimed
+
+
+class LoneWorker(GroupedWorker):
     """A worker that no other runs beside.
 
     Args:
         owns: returns whether a payload is for this worker. The worker holds the other jobs until it ends, and then
             returns them to their places. Their leases are not extended. They never get a start mark, so an expired
             lease uses none of their attempts.
+        in_test_thread: runs a blocking call in the only thread that sees the test's transaction.
     """
 
-    def __init__(self, *args: Any, owns: Callable[[bytes], bool] = lambda _: True, **kwargs: Any) -> None:
-        super().__init__(*args, **kwargs)
+    _claimer_class = _ImpatientClaimer
+
+    def __init__(
+        self,
+        *args: Any,
+        owns: Callable[[bytes], bool] = lambda _: True,
+        in_test_thread: RunBlocking | None = None,
+        **kwargs: Any,
+    ) -> None:
         self._owns = owns
+        self._in_test_thread = in_test_thread
         self._foreign: list[Claim] = []
+        super().__init__(*args, **kwargs)
+        self._helpers = [helper for helper in self._helpers if not isinstance(helper, Heartbeat)]
 
     async def run(self, *, until_empty: bool = False) -> None:
         """Run, and then release the foreign jobs."""
@@ -46,21 +67,14 @@ class LoneWorker(Worker):
             await super().run(until_empty=until_empty)
         finally:
             if self._foreign:
-                await self._jobs.release_many(self._foreign)
-
-    async def _claim(self, capacity: int) -> bool:
-        """Treat a job that a rate limit delays for long like one that is due later: leave it in the queue."""
-        has_claimed = await super()._claim(capacity)
-        if (self._claim_wait_s or 0) > MAX_RATE_WAIT_S:
-            self._claim_wait_s = None
-        return has_claimed
+                await self._queue.lanes.release_many(self._foreign)
 
     def _dispatch(self, claims: Sequence[Claim], leased_at: float) -> None:
         self._foreign += [claim for claim in claims if not self._owns(claim.payload)]
         super()._dispatch([claim for claim in claims if self._owns(claim.payload)], leased_at)
 
     def _read_workload(self, handler: object) -> Workload:
-        return _LoneWorkload.copy_of(Workload.of(handler))
+        return cast(Workload, _LoneWorkload(Workload.of(handler), self._in_test_thread))
 
     def _decide(self, work: Work) -> Work:
         """Fail a job that this worker cannot run, instead of keeping it for another."""
@@ -73,35 +87,32 @@ class LoneWorker(Worker):
 
         return run
 
-    def _make_heartbeat(self) -> Heartbeat:
-        return _NoHeartbeat(self._dispatcher, self._declarer, self._options.beat_ms, self._health)
 
+class _LoneWorkload:
+    """A view of a workload that declares no schedules, and neither refuses nor leaves a job in advance."""
 
-class _NoHeartbeat(Heartbeat):
-    async def run(self, connect: Callable[[], Awaitable[Queue]]) -> None:
-        pass
+    project = None
 
-    async def finish(self, queue: Queue) -> None:
-        pass
+    def __init__(self, workload: Workload, in_test_thread: RunBlocking | None) -> None:
+        self._workload = workload
+        self._in_test_thread = in_test_thread
 
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._workload, name)
 
-class _LoneWorkload(Workload):
-    @classmethod
-    def copy_of(cls, workload: Workload) -> Workload:
-        """Return a copy that declares no schedules, and neither refuses nor leaves a job in advance."""
+    def declarations(self, queue: Queue) -> Declarations | None:
+        declarations = self._workload.declarations(queue)
+        return declarations and declarations.without_schedules()
 
-        def limits_of(queue: Queue) -> Declarations | None:
-            declarations = workload.declarations(queue)
-            return declarations and declarations.without_schedules()
-
-        copy = cls(**{field.name: getattr(workload, field.name) for field in fields(workload)})
-        copy.declarations, copy.refusal_for, copy.project = limits_of, lambda _: None, None
-        return copy
+    def refusal_for(self, claim: Claim) -> None:
+        return None
 
     def relay(self, conn: Connector) -> OutboxRelay | None:
-        if (store := self.outbox()) is None:
+        if (store := self._workload.outbox()) is None:
             return None
-        return _DrainingRelay(store, conn, self.queues, _PooledDatabase(store, self.in_test_thread))
+        return _DrainingRelay(
+            store, conn, self._workload.queues, _PooledDatabase(store, self._in_test_thread)
+        )
 
 
 class _DrainingRelay(OutboxRelay):

@@ -21,7 +21,7 @@ from ..support.clock import unfrozen
 from ..worker.fates import ItemFailed
 from ..worker.handlers import BatchHandler, EachHandler
 from ..worker.options import WorkerOptions
-from ..worker.worker import Worker
+from ..worker.worker import GroupedWorker
 from ..worker.workload import Workload
 from ._parts import LoneWorker
 from ._turns import Turn, take_turns
@@ -36,7 +36,7 @@ async def run_queues(
     options: WorkerOptions | None = None,
     skip_delays: bool | Duration = False,
     raise_errors: bool = False,
-    workers_of: Callable[[Queue, WorkerOptions], Sequence[Callable[[], Worker]]] | None = None,
+    workers_of: Callable[[Queue, WorkerOptions], Sequence[Callable[[], GroupedWorker]]] | None = None,
 ) -> WorkerStats:
     """Work on the queues, and on those that the apps' calls choose with ``using``, until none has a job.
 
@@ -146,7 +146,7 @@ async def run_workers(
     options: WorkerOptions | None = None,
     skip_delays: bool | Duration = False,
     raise_errors: bool = False,
-    make_worker: Callable[..., Any] = Worker,
+    make_worker: Callable[..., Any] = GroupedWorker,
 ) -> WorkerStats:
     """Run a worker until the queue is empty, and another after each skipped delay."""
     turn = queue, partial(make_worker, queue, handler, batch=batch, options=options)

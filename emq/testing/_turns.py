@@ -16,11 +16,11 @@ from ..monitoring.stats import LeaseStats, WorkerStats
 from ..outbox.store import Store
 from ..queue.queue import Queue
 from ..queue.tick import read_needs
-from ..worker.worker import Worker
+from ..worker.worker import GroupedWorker
 
 Stats = TypeVar("Stats", WorkerStats, LeaseStats)
 
-Turn: TypeAlias = tuple[Queue, Callable[[], Worker]]
+Turn: TypeAlias = tuple[Queue, Callable[[], GroupedWorker]]
 """A queue, and a function that returns a new worker for it. Several turns may share a queue."""
 
 
@@ -31,10 +31,10 @@ class _History:
         self._outboxes: dict[Turn, Store | None] = {}
         self._relayed: set[Store | None] = set()
 
-    def record(self, turn: Turn, worker: Worker) -> None:
+    def record(self, turn: Turn, worker: GroupedWorker) -> None:
         """Note that a worker has ended. It has relayed its own outbox, but its jobs may have written to another."""
-        self._outboxes[turn] = outbox = worker._workload.outbox()
-        if worker._has_progressed:
+        self._outboxes[turn] = outbox = worker.workload.outbox()
+        if worker.has_progressed:
             self._relayed.clear()
         self._relayed |= {outbox, None}
 
@@ -76,7 +76,7 @@ async def take_turns(
             if stats.completed or stats.retried or stats.dead:
                 idle_skips = 0
             # A job may have enqueued in any queue, so each of the other workers must look again.
-            turns_left = (len(turns) if worker._has_progressed else turns_left) - 1
+            turns_left = (len(turns) if worker.has_progressed else turns_left) - 1
             if find_new_turns and (new_turns := await find_new_turns()):
                 turns += new_turns
                 turns_left = len(turns)

@@ -44,7 +44,7 @@ class Policies:
     def admit(self, claims: Sequence[Claim]) -> Iterable[Admitted]:
         """Return each job with its attempt limit and its timeout."""
         limit, timeout_ms = self._options.max_attempts, self._options.timeout_ms
-        if self.workload.policy_for or callable(limit) or callable(timeout_ms):
+        if self.workload.has_policies or callable(limit) or callable(timeout_ms):
             return map(self._admit, claims)
         return zip(claims, repeat(limit), repeat(self._options.timeout_of(claims[:1])))
 
@@ -60,5 +60,4 @@ class Policies:
         return claim, policy.max_attempts or self._options.attempts_of(claim), timeout_s
 
     def _policy_for(self, payload: bytes) -> JobPolicy:
-        policy_for = self.workload.policy_for
-        return (policy_for(payload) if policy_for else None) or _DEFAULT_POLICY
+        return self.workload.policy_for(payload) or _DEFAULT_POLICY

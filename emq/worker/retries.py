@@ -35,7 +35,7 @@ class Retries(Outage):
 
     def __init__(self, queue: str, stopping: asyncio.Event, lease_ms: int = LEASE_MS) -> None:
         super().__init__(f"the worker of {queue}", log)
-        self._stopping = stopping
+        self.stopping = stopping
         self._ticks_since_attempt: dict[str, int] = {}
         self.connection_failures: int = 0
         self.steps: FailingSteps = FailingSteps(lease_ms)
@@ -80,7 +80,7 @@ class Retries(Outage):
 
     async def pause(self, seconds: float) -> None:
         """Sleep, but only briefly once the worker is stopping."""
-        if self._stopping.is_set():
+        if self.stopping.is_set():
             await asyncio.sleep(min(seconds, SHORT_WAIT_S))
         else:
-            await wait_at_most(seconds, self._stopping)
+            await wait_at_most(seconds, self.stopping)

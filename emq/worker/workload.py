@@ -1,87 +1,57 @@
-"""`Workload`: an application's tasks, in the form in which a worker runs them.
-
-`emq.tasks` and the Django backend build it. The worker, the command and the test helpers read it.
-"""
+"""`Workload`: what a worker runs, and what it must know about that before it claims a job."""
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Collection, Mapping, Sequence
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
-from ..errors import MalformedArgument
-
 if TYPE_CHECKING:
+    import asyncio
+
+    from ..app.job import HeldJob
     from ..app.lifespan import Lifespan
     from ..outbox.relay import OutboxRelay
-    from ..outbox.store import RunBlocking, Store
+    from ..outbox.store import Store
     from ..queue.connector import Connector
     from ..queue.declarations import Declarations
     from ..queue.projects import Project
     from ..queue.queue import Queue
     from ..results import Claim, Unrunnable
     from .batching import Batching
-    from .handlers import EachHandler
     from .options import JobPolicy
 
 
-@dataclass(eq=False, slots=True)
 class Workload:
-    """A set of tasks, with what a worker must know before it claims their jobs. The defaults describe a raw handler.
+    """A set of tasks, as `emq.tasks` returns it. It is not a function, because a wrapper would hide its settings.
 
-    It is not a function, because a wrapper around it would hide all of this from the worker.
+    This class answers for a raw handler, which has no tasks. Its subclasses answer for an app and a Django project.
 
     Attributes:
-        run: the handler, which runs the task that a job names.
-        batches: the queues of batch tasks, by name.
-        policy_for: returns the options of the task that a payload names. It is ``None`` if no task has any.
         apps: the apps that the tasks belong to. Each has the ``url`` of its server.
         project: whose jobs the worker runs. Without one, it runs every job.
         queues: the queues that the tasks name.
-        outbox: returns the table that the worker relays. An app may get it in its lifespan.
-        declarations: returns the schedules and limits of a queue.
         task_lanes: the lane of each task's priority or limits, by its name. It is ``None`` for a task without a lane.
         ranks: the namespace of the lanes that stand for priorities, if any.
         lifespan: the lifespan to use if the worker's options have none.
         finishing: the names of the tasks that a stopping worker waits for.
         has_single_attempts: whether a task may have a single attempt. A stopping worker waits for those too.
-        other_queues: returns the queues that the apps use besides, such as those that calls have chosen.
+        has_policies: whether `policy_for` can return anything. If not, the worker does not call it for each job.
+        marks_start: whether `run` calls `emq.worker.slots.start_with` to mark its own jobs as started.
         turn: a lock that each call holds, so that the workers of several queues run one job at a time between them.
-        marks_start: whether the handler calls `emq.worker.slots.start_with` to mark its own jobs.
-        in_test_thread: runs a blocking call in the only thread that sees a test's transaction.
-        refusal_for: returns why the handler cannot run a job, if it can tell in advance.
-        refuse: logs a reason for which no job can run, and returns the outcome that keeps a job for another worker.
-        report_death: is told the queue, the id and the fencing token of each job that the worker has dead-lettered.
-        log_setup: logs what the tasks' framework found at startup. `emq work` calls it once it has set up logging.
-        on_stop: frees the handler's resources, such as child processes, when its worker stops.
-        unsupported: for each task that this operating system cannot run, its queue and the reason.
     """
 
-    run: EachHandler | None = None
-    batches: dict[str, Batching] = field(default_factory=dict)
-    policy_for: Callable[[bytes], JobPolicy | None] | None = None
     apps: Collection[Any] = ()
     project: Project | None = None
     queues: Sequence[str] = ()
-    outbox: Callable[[], Store | None] = lambda: None
-    declarations: Callable[[Queue], Declarations | None] = lambda _: None
-    task_lanes: Mapping[str, str | None] = field(default_factory=dict)
+    task_lanes: Mapping[str, str | None] = MappingProxyType({})
     ranks: str = ""
     lifespan: Lifespan | None = None
     finishing: Collection[str] = ()
     has_single_attempts: bool = False
-    other_queues: Callable[[], Collection[str]] = lambda: ()
-    turn: asyncio.Lock | None = None
+    has_policies: bool = False
     marks_start: bool = False
-    in_test_thread: RunBlocking | None = None
-    refusal_for: Callable[[Claim], Unrunnable | None] = lambda _: None
-    refuse: Callable[[str], Exception] = MalformedArgument
-    report_death: Callable[[Queue, str, int], Awaitable[None]] | None = None
-    log_setup: Callable[[], None] = lambda: None
-    on_stop: Callable[[], Awaitable[None]] | None = None
-    unsupported: dict[str, tuple[str, str]] = field(default_factory=dict)
-    _relay: OutboxRelay | None = None
+    turn: asyncio.Lock | None = None
 
     @staticmethod
     def of(handler: object) -> Workload:
@@ -91,20 +61,53 @@ class Workload:
     def __repr__(self) -> str:
         return f"<Workload for queues {', '.join(self.queues)}>"
 
-    if not TYPE_CHECKING:
+    # Before the first claim
 
-        def __call__(self, *args: object, **kwargs: object) -> None:
-            raise self.refuse(
-                "emq.tasks(...) cannot be called or wrapped, because the worker must read its outbox, schedules and "
-                "limits: pass it to the worker itself, and turn the wrapper into emq.App(middleware=[...])"
-            )
+    def other_queues(self) -> Collection[str]:
+        """Return the queues that the apps use besides `queues`, such as those that calls have chosen."""
+        return ()
+
+    def refusal_of_queue(self, queue: str) -> str | None:
+        """Return why this operating system cannot run one of a queue's tasks, if that is so."""
+        return None
+
+    def log_setup(self) -> None:
+        """Log what the tasks' framework found at startup. `emq work` calls this once it has set up logging."""
+
+    def batching(self, queue: str) -> Batching | None:
+        """Return how to serve a queue, if a batch task owns it."""
+        return None
+
+    def declarations(self, queue: Queue) -> Declarations | None:
+        """Return the schedules and limits that the tasks declare for a queue."""
+        return None
+
+    def outbox(self) -> Store | None:
+        """Return the table that the worker relays. An app may get it only in its lifespan."""
+        return None
 
     def relay(self, conn: Connector) -> OutboxRelay | None:
         """Return the outbox's relay, if there is an outbox. The workers on one connector share it."""
-        if (outbox := self.outbox()) is None:
-            return None
-        if self._relay is None or (self._relay.conn, self._relay.store) != (conn, outbox):
-            from ..outbox import database, relay  # deferred: most workers do not need them
+        return None
 
-            self._relay = relay.OutboxRelay(outbox, conn, self.queues, database.Database(outbox, self.turn))
-        return self._relay
+    # For each job
+
+    def policy_for(self, payload: bytes) -> JobPolicy | None:
+        """Return the options of the task that a payload names, if it has any."""
+        return None
+
+    def refusal_for(self, claim: Claim) -> Unrunnable | None:
+        """Return why `run` would refuse a job, if that can be told in advance."""
+        return None
+
+    async def run(self, job: HeldJob) -> object:
+        """Run the task that a job names, and return the job's outcome. A worker calls a raw handler instead."""
+        raise NotImplementedError
+
+    async def report_death(self, queue: Queue, job_id: str, token: int) -> None:
+        """Tell the application that the claim with this fencing token has dead-lettered a job."""
+
+    # At the end
+
+    async def close(self) -> None:
+        """Free what running the jobs has needed, such as child processes. The workload stays usable."""

@@ -364,7 +364,7 @@ async def test_a_scoring_worker_that_failed_can_be_run_again(store, valkey_url, 
         await GuessLanes(conn, queue).enqueue_many(items)
         worker = ScoreWorker(GuessLanes(conn, queue), store, lambda refs: None, emq.WorkerOptions())
         with monkeypatch.context() as patch:
-            patch.setattr(emq.Worker, "_claim_until_stopped", _fail)
+            patch.setattr("emq.worker.claim_loop.ClaimLoop.run", _fail)
             with pytest.raises(ExceptionGroup):
                 await worker.run()
 

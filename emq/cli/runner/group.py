@@ -13,7 +13,7 @@ from ...monitoring.metrics import Metric, of_queue, of_worker
 from ...queue.queue import Queue
 from ...support.background import start_task, wait_at_most
 from ...worker.running.health import Stuck
-from ...worker.worker import Worker
+from ...worker.worker import GroupedWorker
 
 COUNTED_STATS = ("claimed", "completed", "retried", "dead")
 
@@ -38,11 +38,11 @@ class WorkerGroup:
         is_stopping: whether a shutdown has begun.
     """
 
-    def __init__(self, queues: Sequence[Queue], make_worker: Callable[[Queue], Worker]) -> None:
+    def __init__(self, queues: Sequence[Queue], make_worker: Callable[[Queue], GroupedWorker]) -> None:
         self.totals: Totals = {queue.name: Counter() for queue in queues}
         self._queues = queues
         self._make_worker = make_worker
-        self._workers: dict[str, Worker] = {}
+        self._workers: dict[str, GroupedWorker] = {}
         self._busy_queues: set[str] = set()
         self._starts = asyncio.Semaphore(MAX_STARTING)
         self._has_progressed = True
@@ -65,7 +65,7 @@ class WorkerGroup:
 
     def count_finishing(self) -> int:
         """Return the number of running jobs that a shutdown waits for. Thread-safe."""
-        return sum(worker._count_finishing() for worker in list(self._workers.values()))
+        return sum(worker.count_finishing() for worker in list(self._workers.values()))
 
     def stop(self, *, grace_ms: int | None = None) -> None:
         """Start a graceful shutdown of every worker."""
@@ -119,7 +119,7 @@ class WorkerGroup:
             self._starts.release()
             return
         worker = self._workers[queue.name] = self._make_worker(queue)
-        starting = start_task(wait_at_most(MAX_START_S, worker._has_asked))
+        starting = start_task(wait_at_most(MAX_START_S, worker.answered))
         starting.add_done_callback(lambda _: self._starts.release())
         self._busy_queues.add(queue.name)
         try:
@@ -127,7 +127,7 @@ class WorkerGroup:
         finally:
             starting.cancel()
             self._busy_queues.discard(queue.name)
-            self._has_progressed |= worker._has_progressed
+            self._has_progressed |= worker.has_progressed
             self.totals[queue.name].update({name: getattr(worker.stats, name) for name in COUNTED_STATS})
 
 

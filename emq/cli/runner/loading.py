@@ -75,8 +75,8 @@ def apply_workload(config: Config, workload: Workload, has_url_variable: bool) -
             f"{config.handler} is not an emq.App, so name a queue: emq work {config.handler} QUEUE"
             + _suggest_app(config.handler)
         )
-    for queue, refusal in workload.unsupported.values():
-        if queue in queues:
+    for queue in queues:
+        if refusal := workload.refusal_of_queue(queue):
             raise LoadError(f"{refusal}; name the queues to serve, and leave out {queue}")
     if not config.queues and (unserved := {*workload.other_queues()} - {*queues}):
         log.info(

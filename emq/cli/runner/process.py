@@ -31,7 +31,7 @@ from ...worker.options import CONCURRENCY, WorkerOptions
 from ...worker.running.finishing import Finishing
 from ...worker.slots import has_busy_threads
 from ...worker.upkeep.permissions import require_permissions
-from ...worker.worker import Worker
+from ...worker.worker import GroupedWorker
 from ...worker.workload import Workload
 from .config import LIFESPAN_TIMEOUT_S, Config, start_worker_logging
 from .group import Totals, WorkerGroup
@@ -147,14 +147,14 @@ async def _serve(
     watchdog: Watchdog,
     report: Callable[..., object],
 ) -> Totals:
-    def make_worker(queue: Queue) -> Worker:
+    def make_worker(queue: Queue) -> GroupedWorker:
         middleware = [retirement.count_jobs, *options.middleware] if config.max_jobs else options.middleware
         worker_options = replace(
             options, middleware=middleware, lifespan=lambda: contextlib.nullcontext(state)
         )
         if config.batch:
-            return Worker(queue, batch=handler, options=worker_options)
-        return Worker(queue, handler, options=worker_options)
+            return GroupedWorker(queue, batch=handler, options=worker_options)
+        return GroupedWorker(queue, handler, options=worker_options)
 
     def stop() -> None:
         shutdown.start_deadline()

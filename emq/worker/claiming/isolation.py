@@ -122,7 +122,7 @@ class Isolator:
         claim, is_alone = call.claim, _process.is_alone
         # Other suspects that were claimed together with this one have been postponed. Wait until they are back in the
         # queue, so that a crash during this trial does not expire their leases too.
-        await self._completer.drained(max_flushes=2)
+        await self._completer.drain(max_flushes=2)
         if is_alone and (obstacle := await self._isolate(call)):
             return obstacle
         if call.jobs:

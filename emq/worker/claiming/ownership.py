@@ -25,6 +25,7 @@ from ...queue.queue import Queue
 from ...results import Claim, Unrunnable
 from ...support.background import call_on, wait_at_most
 from ...support.stamps import is_conclusive, read_stamp, stamped_end
+from ..helper import Helper
 from ..options import MAX_DELAY_MS
 from ..retries import Retries
 from ..settling.completer import Completer
@@ -48,7 +49,7 @@ _MAX_LOGGED_STAMPS = 100
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
-class Ownership:
+class Ownership(Helper):
     """Sorts one worker's claims. A foreign job reaches no middleware or handler, and never uses up an attempt.
 
     Args:

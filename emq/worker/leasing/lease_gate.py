@@ -10,12 +10,12 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Awaitable, Callable
 
 from ...errors import Closed, reason_of
 from ...keys import Keyspace
 from ...queue.queue import Queue
 from ...support.background import call_on
+from ..helper import Connect, Helper
 from ..retries import Retries
 
 CHECK_INTERVAL_S = 1.0
@@ -29,11 +29,11 @@ that, so a restart causes only the worker's ordinary messages about an outage.
 log: logging.Logger = logging.getLogger("emq.leases")
 
 
-class LeaseGate:
+class LeaseGate(Helper):
     """Opens the lease keeper's connection in advance, and lets the worker claim jobs only while it is connected.
 
     Args:
-        queue: the name of the worker's queue.
+        queue: the worker's queue.
         retries: logs a message when the keeper fails to connect, and another when it has connected again.
         changed: an event that the gate sets when it opens, to wake the worker.
 
@@ -41,20 +41,16 @@ class LeaseGate:
         is_open: whether the worker may claim jobs.
     """
 
-    def __init__(self, queue: str, retries: Retries, changed: asyncio.Event) -> None:
-        self._queue = queue
+    def __init__(self, queue: Queue, retries: Retries, changed: asyncio.Event) -> None:
+        self._queue = queue.name
         self._retries = retries
         self._changed = changed
-        self._loop = asyncio.get_running_loop()
+        self._loop = queue.conn.link.loop
         self._failures = 0
         self.is_open: bool = False
 
-    async def watch(self, connect: Callable[[], Awaitable[Queue]]) -> None:
-        """Check the keeper's connection at intervals, and open or close the gate accordingly.
-
-        This runs on the keeper's thread until it is cancelled. ``connect`` returns a queue object that uses the
-        keeper's connection.
-        """
+    async def watch(self, connect: Connect) -> None:
+        """Check the keeper's connection at intervals, and open or close the gate accordingly."""
         key, was_connected = Keyspace(self._queue).base, False
         while True:
             try:

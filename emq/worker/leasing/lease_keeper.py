@@ -25,7 +25,7 @@ from ...support.background import call_on, cancel_and_wait, current_loop, wait_a
 from ...support.clock import now
 from ..failing_steps import FailingSteps
 from ..options import LEASE_MS
-from .lease_thread import LeaseThread
+from .lease_thread import LeaseThread, shared_thread
 from .monkey_patches import require_unpatched
 from .records import mark_cancelled
 
@@ -213,7 +213,6 @@ class LeaseKeeper:
         self._start_on(LeaseThread(), guard, watch)
 
     def _start_on(self, thread: LeaseThread, guard: Guard | None, watch: Watch | None) -> None:
-        """Start on a thread that may be shared. The connection is not, so a stalled queue delays no other."""
         if self._renewer is None:
             self._renewer = _Renewer(self, self._lease_table, self._lease_ms, guard, watch, thread)
 
@@ -317,6 +316,18 @@ class LeaseKeeper:
                 exc_info=not is_expected,
                 extra={"event_key": "emq.leases.extension_failed"},
             )
+
+
+class WorkerKeeper(LeaseKeeper):
+    """The lease keeper of an `emq.Worker`."""
+
+    def start_shared(self, guard: Guard, watch: Watch) -> None:
+        """Start on the thread that all workers share. Each has its own connection, so a stalled one delays no other."""
+        self._start_on(shared_thread(), guard, watch)
+
+    def failing_steps(self) -> list[tuple[str, float, str]]:
+        """Return the failures of the extension calls, for the health check."""
+        return self._steps.current()
 
 
 class _Renewer:

@@ -35,7 +35,7 @@ class ServerRecords(JobRecords):
 
     def __init__(self, queue: Queue, lease_ms: int) -> None:
         self._queue = queue
-        self._loop = queue.conn._loop
+        self._loop = queue.conn.link.loop
         self._producer = sync.Producer(
             queue.conn.url, remember_ms=queue.conn.remember_ms
         )  # connects on first use

@@ -17,6 +17,7 @@ import time
 from ...errors import EmqError
 from ...keys import Keyspace
 from ...queue.queue import Queue
+from ..helper import Helper
 from .dispatcher import Dispatcher
 
 POLL_INTERVAL_S = 0.25
@@ -24,23 +25,30 @@ POLL_INTERVAL_S = 0.25
 jobs cause no requests."""
 
 
-async def watch_cancellations(
-    queue: Queue, dispatcher: Dispatcher, claimed: asyncio.Event, lease_ms: int
-) -> None:
-    """Poll until this task is cancelled. Mark the lease of each cancelled job as lost, which cancels its handler.
+class CancellationWatcher(Helper):
+    """Marks the lease of each cancelled job as lost, which cancels its handler."""
 
-    Args:
-        claimed: set when the worker has claimed jobs.
-    """
-    while True:
-        if dispatcher.is_idle:
-            claimed.clear()
-            await claimed.wait()
-        await asyncio.sleep(POLL_INTERVAL_S)
-        # A failed poll is not logged, because the lease keeper already reports outages.
-        with contextlib.suppress(EmqError, OSError):
-            await _check_running_jobs(queue, dispatcher)
-            await queue.vacate(_stopping_jobs(dispatcher), after_ms=lease_ms)
+    def __init__(self, queue: Queue, dispatcher: Dispatcher, lease_ms: int) -> None:
+        self._queue = queue
+        self._dispatcher = dispatcher
+        self._lease_ms = lease_ms
+        self._has_claimed = asyncio.Event()
+
+    def on_claim(self) -> None:
+        """Resume polling, because the worker has claimed jobs."""
+        self._has_claimed.set()
+
+    async def run(self) -> None:
+        """Poll while the worker holds jobs, until this task is cancelled."""
+        while True:
+            if self._dispatcher.is_idle:
+                self._has_claimed.clear()
+                await self._has_claimed.wait()
+            await asyncio.sleep(POLL_INTERVAL_S)
+            # A failed poll is not logged, because the lease keeper already reports outages.
+            with contextlib.suppress(EmqError, OSError):
+                await _check_running_jobs(self._queue, self._dispatcher)
+                await self._queue.vacate(_stopping_jobs(self._dispatcher), after_ms=self._lease_ms)
 
 
 async def _check_running_jobs(queue: Queue, dispatcher: Dispatcher) -> None:

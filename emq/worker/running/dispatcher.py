@@ -34,6 +34,7 @@ from ..settling.completer import Completer
 from ..settling.endings import Ending, Postponed, Release
 from ..settling.settler import Overdue, Settler
 from ..slots import Slot, SlotPool
+from .health import has_stuck_handler
 from .splitting import Split
 from .tally import Tally
 
@@ -87,6 +88,7 @@ class Dispatcher:
         policies: resolves the options of each job.
 
     Attributes:
+        claimed: the number of jobs that were dispatched.
         changed: set when a call ends or a slot becomes free.
     """
 
@@ -109,7 +111,7 @@ class Dispatcher:
         self._completer = completer
         self._options = options
         self._policies = policies
-        batching = policies.workload.batches.get(records.queue)
+        batching = policies.workload.batching(records.queue)
         fits_batch = batching.fits if batching else None
         self._calls = CallBuilder(jobs_per_call, keeper, records, self._cancel, fits_batch)
         # The loop guard's thread also removes calls from these two collections. Whichever thread removes a call is
@@ -129,6 +131,7 @@ class Dispatcher:
         self.settler: Settler = Settler(keeper, completer, policies)
         self.slots: SlotPool = SlotPool(records.queue, cast(int, options.concurrency), self._on_slot_free)
         self.tally: Tally = Tally(has_names=jobs_per_call == 1 or batching is not None)
+        self.claimed: int = 0
         self.changed: asyncio.Event = asyncio.Event()
 
     @property
@@ -175,6 +178,15 @@ class Dispatcher:
         """Whether the worker has no job and no running handler. Only :meth:`dispatch` ends this state."""
         return not (self.count_unfinished() or self.settler.overdue)
 
+    @property
+    def has_stuck_handler(self) -> bool:
+        """Whether the worker is stuck because of a handler that it could not stop. Thread-safe."""
+        return has_stuck_handler(self.settler.overdue, self.slots.size, self._options.lease_ms)
+
+    def count_finishing(self) -> int:
+        """Return the number of running jobs that a shutdown waits for. Thread-safe."""
+        return sum(self._policies.must_finish(job) for call in self.running for job in call.jobs)
+
     def count_unfinished(self) -> int:
         """Return the number of jobs that are held or unsettled."""
         return self.held + len(self._completer)
@@ -186,6 +198,7 @@ class Dispatcher:
             leased_at: ``time.monotonic()`` from before the claim.
             start: if false, release the jobs instead.
         """
+        self.claimed += len(claims)
         # If older jobs were released while this claim was in flight, release these too, to preserve the job order.
         if not start or leased_at < self._released_at or isolation.in_progress():
             self._release_claims(claims)

@@ -6,11 +6,12 @@ Python cannot stop the code that causes them, so the only remedy is to replace t
 from __future__ import annotations
 
 import time
+from collections.abc import Iterable
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from .dispatcher import Dispatcher
+    from ..settling.settler import Overdue
 
 STUCK_AFTER_LEASES = 3
 """A worker counts as stuck once one of the conditions in `Stuck` has lasted for this many lease durations. A lower
@@ -26,7 +27,7 @@ class Stuck(StrEnum):
     HANDLER = "a handler that timed out or was cancelled is still running"
 
 
-def has_stuck_handler(dispatcher: Dispatcher, lease_ms: int) -> bool:
+def has_stuck_handler(overdue: Iterable[Overdue], slots: int, lease_ms: int) -> bool:
     """Return whether the worker is stuck because of a handler that it could not stop. Thread-safe.
 
     This considers the handlers that are still running `STUCK_AFTER_LEASES` lease durations after the worker ended their
@@ -35,8 +36,8 @@ def has_stuck_handler(dispatcher: Dispatcher, lease_ms: int) -> bool:
     cancelled and still occupies a lane, or if there are as many of these handlers as the worker has slots.
     """
     cutoff = time.monotonic() - STUCK_AFTER_LEASES * lease_ms / 1000
-    handlers = [handler for handler in dispatcher.settler.overdue if handler.since <= cutoff]
-    return len(handlers) >= dispatcher.slots.size or any(
+    handlers = [handler for handler in overdue if handler.since <= cutoff]
+    return len(handlers) >= slots or any(
         handler.timed_out or any(job.group and job.lease.cancelled for job in handler.jobs)
         for handler in handlers
     )

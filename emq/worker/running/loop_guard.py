@@ -14,7 +14,7 @@ import sys
 import threading
 import time
 import traceback
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Sequence
 
 from ...app.job import HeldJob
 from ...app.lease import Lease
@@ -23,6 +23,7 @@ from ...queue.queue import Queue
 from ...results import Again
 from ...support.background import call_on, wait_at_most
 from ..claiming.call import Call
+from ..helper import Connect, Helper
 from ..leasing.lease_thread import shared_thread
 from ..settling.completer import Completer
 from ..settling.endings import Ending, send_endings
@@ -47,7 +48,7 @@ _guards: dict[asyncio.AbstractEventLoop, LoopGuard] = {}
 
 
 class LoopGuard:
-    """Watches an event loop from the lease thread, for all the workers on that loop. Create it on that loop.
+    """Watches an event loop from the lease thread, for all the workers on that loop.
 
     While the loop is blocked, the guard pauses the timeouts of the calls that are not blocking it, and has each
     worker's `Deputy` act in the loop's place.
@@ -59,9 +60,8 @@ class LoopGuard:
         blocker: the task that the loop is running, and the call that it belongs to, as far as they are known.
     """
 
-    def __init__(self) -> None:
-        self._loop = asyncio.get_running_loop()
-        self._loop_thread_id = threading.get_ident()
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        self._loop = loop
         self._deputies: set[Deputy] = set()
         self._shortest_lease_s = math.inf
         self._woken = asyncio.Event()
@@ -81,6 +81,7 @@ class LoopGuard:
         """Begin to watch for a worker. Call this on the watched loop."""
         self._shortest_lease_s = min(self._shortest_lease_s, deputy.lease_s)
         if not self._deputies:
+            self._loop_thread_id, self.sampled_at = threading.get_ident(), time.monotonic()
             _guards[self._loop], self._errand = self, shared_thread().start(self._watch)
         self._deputies.add(deputy)
         self.wake(deputy)
@@ -143,8 +144,8 @@ class LoopGuard:
         self.busy = {deputy for deputy in self.busy if not deputy.dispatcher.is_idle}
 
 
-class Deputy:
-    """Acts for one worker, from the lease thread, while its event loop is blocked. Create it on that loop.
+class Deputy(Helper):
+    """Acts for one worker, from the lease thread, while its event loop is blocked.
 
     The deputy settles finished jobs, and releases those that have not started. The blocking handler cannot be
     cancelled, so the deputy fails that handler's job in two cases:
@@ -162,13 +163,14 @@ class Deputy:
         self.dispatcher: Dispatcher = dispatcher
         self._completer = completer
         self._must_act = asyncio.Event()
+        self._is_running = False
         self._given_up_ping: float | None = None
-        self.guard: LoopGuard = _guards.get(asyncio.get_running_loop()) or LoopGuard()
+        self.guard = LoopGuard(queue.conn.link.loop)
 
     @property
     def is_stuck(self) -> bool:
         """Whether the loop has been blocked for too long, and the blocking job has been failed. Thread-safe."""
-        if self.guard.pinged_at is None:
+        if self.guard.pinged_at is None or not self._is_running:
             return False
         if time.monotonic() - self.guard.sampled_at > 2 * self._limit_s:
             # The guard has stopped sampling, so the lease thread is blocked too. That happens, for example, if a
@@ -177,12 +179,13 @@ class Deputy:
         # The blocking job may belong to another worker on the same loop. Wait until that worker's deputy has failed
         # the job, because the process may exit as soon as this worker reports that it is stuck. Do not wait for a
         # deputy with longer leases, which gives up later.
-        return self._has_given_up and all(
-            other._has_given_up or other._limit_s > self._limit_s for other in tuple(self.guard.busy)
+        return self.has_given_up and all(
+            other.has_given_up or other.lease_s > self.lease_s for other in self.guard.busy.copy()
         )
 
     @property
-    def _has_given_up(self) -> bool:
+    def has_given_up(self) -> bool:
+        """Whether the deputy has given up since the loop last ran."""
         return self._given_up_ping is not None and self._given_up_ping == self.guard.pinged_at
 
     def on_blocked(self) -> None:
@@ -190,11 +193,24 @@ class Deputy:
         if self in self.guard.busy or len(self._completer) or self.guard.blocked_s >= self.lease_s:
             self._must_act.set()
 
-    async def watch(self, connect: Callable[[], Awaitable[Queue]]) -> None:
+    def on_claim(self) -> None:
+        """Have the guard check the loop often, because the worker has claimed jobs."""
+        self.guard.wake(self)
+
+    async def run(self) -> None:
+        """Have the loop watched until this task is cancelled. The first worker on a loop provides its guard."""
+        self.guard, self._is_running = _guards.get(asyncio.get_running_loop(), self.guard), True
+        self.guard.add(self)
+        try:
+            await asyncio.Future()
+        finally:
+            self._is_running = False
+            self.guard.remove(self)
+
+    async def watch(self, connect: Connect) -> None:
         """Act whenever the guard finds the loop blocked, until this task is cancelled.
 
-        Each worker has its own task, so that a queue that stalls does not delay the others. ``connect`` returns a queue
-        object that uses the lease keeper's connection.
+        Each worker has its own task, so that a queue that stalls does not delay the others.
         """
         while True:
             await self._must_act.wait()
@@ -204,9 +220,9 @@ class Deputy:
 
     async def __call__(self, jobs: Queue, leases: Sequence[Lease]) -> Sequence[Lease]:
         """Return the leases that the keeper must not extend: all of them, once the worker is stuck."""
-        return leases if self._has_given_up else ()
+        return leases if self.has_given_up else ()
 
-    async def _act_for_loop(self, connect: Callable[[], Awaitable[Queue]], blocked_s: float) -> None:
+    async def _act_for_loop(self, connect: Connect, blocked_s: float) -> None:
         ping, must_give_up = (
             self.guard.pinged_at,
             time.monotonic() - self.guard.blocker_since >= self._limit_s,

@@ -18,6 +18,7 @@ from ...queue.dead_letter_log import task_name
 from ...queue.events import EventPublisher
 from ...results import Dead, Later, Refused, Result, Settlement
 from ...support.background import call_on
+from ..helper import Helper
 from ..retries import Retries
 from .endings import Answer, Ending, Place, Postponed, Release, answers_to, send_endings
 
@@ -43,7 +44,7 @@ _ALREADY_SETTLED: dict[Answer, str] = {Settlement.GONE: "completed", Settlement.
 """The answers to a request that is sent twice, with what the first one did unless it was a release."""
 
 
-class Completer:
+class Completer(Helper):
     """Sends job outcomes to the server in batches, called flushes. Jobs that end during a flush go into the next one.
 
     An ending that could not be sent, or whose reply was lost, is sent again. A job that turns out to be settled or
@@ -116,7 +117,7 @@ class Completer:
         self._releases += endings
         self._wake_from_thread()
 
-    async def drained(self, max_flushes: float = math.inf) -> None:
+    async def drain(self, max_flushes: float = math.inf) -> None:
         """Wait until every job is settled, or until ``max_flushes`` flushes have ended."""
         while len(self) and max_flushes > 0:
             self._flush_ended.clear()

@@ -1,8 +1,8 @@
-"""`emq.tasks`: builds the workload of an app's tasks."""
+"""`AppWorkload`: the workload of an app's tasks, which `emq.tasks` returns."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from types import ModuleType
 from typing import Any, TypeVar
 
@@ -11,7 +11,7 @@ from ...app.application import App, check_app
 from ...app.batch_task import BatchTask, require_own_queue
 from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
-from ...outbox.store import Store
+from ...outbox.store import RunBlocking, Store
 from ...queue.declarations import Declarations
 from ...queue.priorities import APP_RANKS
 from ...queue.projects import Project
@@ -22,7 +22,7 @@ from ..workload import Workload
 from .batch_runner import BatchRunner
 from .processes import ProcessPool, ProcessRunner, system_refusal
 from .runner import Runner
-from .task_workload import TaskHandler
+from .task_workload import TaskWorkload
 
 T = TypeVar("T")
 
@@ -50,29 +50,81 @@ def tasks(
             supported, a periodic task requires arguments or has a decorator above ``@app.task``, a child process
             could not import a task with ``process=True``, or a batch task would skip its app's middleware.
     """
-    wait_ms = to_ms(wait_for_worker, "wait_for_worker")
+    return AppWorkload(known, wait_for_worker)
+
+
+class AppWorkload(TaskWorkload):
+    """The tasks of one or more apps; see `tasks`, and `Runner` for ``in_test_thread``."""
+
+    def __init__(
+        self,
+        known: Iterable[object],
+        wait_for_worker: Duration = WAIT_FOR_WORKER,
+        in_test_thread: RunBlocking | None = None,
+    ) -> None:
+        super().__init__(to_ms(wait_for_worker, "wait_for_worker"))
+        self._tasks = tasks = _distinct(_iter_tasks(known))
+        for task in tasks:
+            if task.options.is_periodic:
+                _check_periodic(task)
+        self.apps = {task.app for task in tasks}
+        self.outbox()  # report a mistake before the worker starts
+        self.project = _project_of(tasks)
+        self.queues = sorted({task.queue_name for task in tasks})
+        self.task_lanes = {task.name: task.options.lane for task in tasks}
+        self.ranks = APP_RANKS if tasks else ""
+        self.lifespan = _shared("lifespan", {app.lifespan for app in self.apps})
+        self.finishing = {task.name for task in tasks if task.must_finish}
+        self.has_single_attempts = any(task.attempts == 1 for task in tasks)
+        self._processes = ProcessPool()
+        for task in tasks:
+            if system_refusal(task):
+                continue  # this is not an error yet, because the worker may serve only the app's other queues
+            if isinstance(task, BatchTask):
+                require_own_queue(task, tasks)  # the tasks may belong to several apps
+                self.add(BatchRunner(task, self.refuse, in_test_thread))
+            elif task.process:
+                self.add(ProcessRunner(task, task.app.middleware, self._processes))
+            else:
+                self.add(Runner(task, task.app.middleware, in_test_thread))
+
+    def other_queues(self) -> Collection[str]:
+        return {name for app in self.apps for name in (*app._queues, *app._chosen_queues)}
+
+    def refusal_of_queue(self, queue: str) -> str | None:
+        return _first_refusal(task for task in self._tasks if task.queue_name == queue)
+
+    def why_unknown(self, name: str) -> str:
+        return _first_refusal(task for task in self._tasks if task.name == name) or super().why_unknown(name)
+
+    def declarations(self, queue: Queue) -> Declarations:
+        own_tasks = [task for task in self._tasks if task.queue_name == queue.name]
+        # A queue without tasks is being drained, and its jobs must keep their limits.
+        declared = [limit for task in own_tasks or self._tasks for limit in task.options.limits()]
+        declared += [
+            task.options.schedule(task._encode((), {})) for task in own_tasks if task.options.is_periodic
+        ]
+        return Declarations(queue, declared, self.project)
+
+    def outbox(self) -> Store | None:
+        for app in self.apps:
+            check_app(app)
+        return _shared("outbox", {app.outbox for app in self.apps})
+
+    async def close(self) -> None:
+        await self._processes.close()
+
+
+def _first_refusal(tasks: Iterable[AppTask[..., ..., Any]]) -> str | None:
+    return next(filter(None, map(system_refusal, tasks)), None)
+
+
+def _distinct(tasks: Iterable[AppTask[..., ..., Any]]) -> list[AppTask[..., ..., Any]]:
     by_name: dict[str, AppTask[..., ..., Any]] = {}
-    for known_task in _iter_tasks(known):
-        if by_name.setdefault(known_task.name, known_task) is not known_task:
-            raise MalformedArgument(
-                f"two tasks are named {known_task.name!r}; rename one with @app.task(name=...)"
-            )
-    workload = _describe([*by_name.values()])
-    pool, runners = ProcessPool(), list[Runner]()
-    for task in by_name.values():
-        if refusal := system_refusal(task):
-            # This is not an error yet, because the worker may serve only the app's other queues.
-            workload.unsupported[task.name] = (task.queue_name, refusal)
-            continue
-        if isinstance(task, BatchTask):
-            require_own_queue(task, by_name.values())  # the tasks may belong to several apps
-            runners.append(BatchRunner(task, workload))
-        elif task.process:
-            runners.append(ProcessRunner(task, task.app.middleware, pool))
-        else:
-            runners.append(Runner(task, task.app.middleware, workload))
-    workload.on_stop = pool.close
-    return TaskHandler(runners, workload, wait_ms).attach()
+    for task in tasks:
+        if by_name.setdefault(task.name, task) is not task:
+            raise MalformedArgument(f"two tasks are named {task.name!r}; rename one with @app.task(name=...)")
+    return [*by_name.values()]
 
 
 def _iter_tasks(items: Iterable[object]) -> Iterator[AppTask[..., ..., Any]]:
@@ -88,45 +140,6 @@ def _iter_tasks(items: Iterable[object]) -> Iterator[AppTask[..., ..., Any]]:
             yield from module_tasks
         else:
             raise MalformedArgument(f"module {item.__name__} has no tasks")
-
-
-def _describe(tasks: Sequence[AppTask[..., ..., Any]]) -> Workload:
-    apps, queues = {task.app for task in tasks}, sorted({task.queue_name for task in tasks})
-    for task in tasks:
-        if task.options.is_periodic:
-            _check_periodic(task)
-    project = _project_of(tasks)
-
-    def outbox() -> Store | None:
-        for app in apps:
-            check_app(app)
-        return _shared("outbox", {app.outbox for app in apps})
-
-    def declarations(queue: Queue) -> Declarations:
-        own_tasks = [task for task in tasks if task.queue_name == queue.name]
-        # A queue without tasks is being drained, and its jobs must keep their limits.
-        declared = [limit for task in own_tasks or tasks for limit in task.options.limits()]
-        declared += [
-            task.options.schedule(task._encode((), {})) for task in own_tasks if task.options.is_periodic
-        ]
-        return Declarations(queue, declared, project)
-
-    finishing = {task.name for task in tasks if task.must_finish}
-    outbox()  # report a mistake before the worker starts
-    lifespan = _shared("lifespan", {app.lifespan for app in apps})
-    return Workload(
-        apps=apps,
-        project=project,
-        queues=queues,
-        outbox=outbox,
-        declarations=declarations,
-        task_lanes={task.name: task.options.lane for task in tasks},
-        ranks=APP_RANKS if tasks else "",
-        lifespan=lifespan,
-        finishing=finishing,
-        has_single_attempts=any(task.attempts == 1 for task in tasks),
-        other_queues=lambda: {name for app in apps for name in (*app._queues, *app._chosen_queues)},
-    )
 
 
 def _project_of(tasks: Sequence[AppTask[..., ..., Any]]) -> Project | None:

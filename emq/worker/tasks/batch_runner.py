@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Awaitable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ...app.arguments import parse_payload
@@ -12,12 +12,12 @@ from ...app.batch_task import BatchTask
 from ...app.job import HeldJob
 from ...app.sync_job import SyncJob
 from ...errors import MalformedArgument
+from ...outbox.store import RunBlocking
 from ...queue.dropped_calls import call_checked
 from ...results import DONE, Again, Dead, Later, ungrouped
 from ..batching import keeping_outcomes
 from ..fates import ItemFailed
 from ..handlers import is_builtin, outcome_for_error, with_middleware
-from ..workload import Workload
 from .runner import Runner, as_job
 
 
@@ -31,15 +31,23 @@ class Batch(NamedTuple):
 class BatchRunner(Runner):
     """Runs the jobs of one batch task. Their items are decoded inside the async middleware, which may leave some out.
 
+    Args:
+        refuse: returns the outcome of a job that this worker cannot run, given the reason.
+
     Raises:
         MalformedArgument: the type of the items is not supported, or the task would skip its app's middleware.
     """
 
     task: BatchTask[Any, Any, Any]
-    _workload: Workload
 
-    def __init__(self, task: BatchTask[Any, Any, Any], workload: Workload) -> None:
-        super().__init__(task, _middleware_of(task), workload)
+    def __init__(
+        self,
+        task: BatchTask[Any, Any, Any],
+        refuse: Callable[[str], Again],
+        in_test_thread: RunBlocking | None,
+    ) -> None:
+        super().__init__(task, _middleware_of(task), in_test_thread)
+        self._refuse = refuse
         self._layers = [*map(keeping_outcomes, self._layers)]
         self._read_arguments, self.read = self.read, self._read_item
 
@@ -81,11 +89,11 @@ class BatchRunner(Runner):
     def _item_of(self, job: HeldJob) -> object:
         name, arguments, details = parse_payload(job.payload)
         if name != self.task.name:
-            raise self._workload.refuse(f"batch task {self.task.name} was given a call of task {name!r:.80}")
+            raise self._refuse(f"batch task {self.task.name} was given a call of task {name!r:.80}")
         try:
             return self._read_item(arguments, details)
         except ValueError as error:
-            raise self._workload.refuse(f"invalid arguments for task {name}: {error}") from error
+            raise self._refuse(f"invalid arguments for task {name}: {error}") from error
 
     def _read_item(self, arguments: Mapping[str, object], details: Any) -> object:
         if ITEM not in arguments and len(arguments) == 1:  # the job was enqueued for an ordinary task

@@ -21,11 +21,14 @@ from ..options import JobPolicy
 
 if TYPE_CHECKING:
     from ...app.definition import TaskDefinition
-    from ..workload import Workload
+    from ...outbox.store import RunBlocking
 
 
 class Runner:
     """Runs the jobs of one task: middleware, then `outcome`, then `call`, then `invoke`, then the task's function.
+
+    Args:
+        in_test_thread: runs a blocking call in the only thread that sees a test's transaction.
 
     Attributes:
         read: decodes the task's arguments.
@@ -39,10 +42,10 @@ class Runner:
         self,
         task: TaskDefinition[..., ..., Any],
         middleware: Sequence[Any] = (),
-        workload: Workload | None = None,
+        in_test_thread: RunBlocking | None = None,
     ) -> None:
         self.task = task
-        self._workload = workload
+        self._in_test_thread = in_test_thread
         self.read: Callable[[Any, Any], Any] = task.arguments.read
         policy = JobPolicy(task.attempts, task.timeout_ms, task.backoff)
         self.policy: JobPolicy | None = None if policy == JobPolicy() else policy
@@ -78,8 +81,10 @@ class Runner:
     async def in_thread(self, function: Callable[[], object]) -> object:
         """Return the result of a blocking function."""
         loop, context = asyncio.get_running_loop(), copy_context()
-        if in_test_thread := self._workload and self._workload.in_test_thread:
-            value = await in_test_thread(partial(context.run, call_blocking, function, is_test_thread=True))
+        if self._in_test_thread is not None:
+            value = await self._in_test_thread(
+                partial(context.run, call_blocking, function, is_test_thread=True)
+            )
         else:
             value = await loop.run_in_executor(None, context.run, call_blocking, function)
         # An async function inside a synchronous decorator looks synchronous, but returns an awaitable.

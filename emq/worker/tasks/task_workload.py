@@ -1,11 +1,12 @@
-"""The worker handler that decodes each job's payload and runs the task that the payload names."""
+"""`TaskWorkload`: decodes each job's payload, and runs the task that the payload names."""
 
 from __future__ import annotations
 
 import logging
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from functools import partial
+from typing import TYPE_CHECKING
 
 from ...app.arguments import parse_payload
 from ...app.job import HeldJob
@@ -23,6 +24,10 @@ from ..workload import Workload
 from .batch_runner import BatchRunner
 from .runner import Runner
 
+if TYPE_CHECKING:
+    from ...outbox.relay import OutboxRelay
+    from ...queue.connector import Connector
+
 log: logging.Logger = logging.getLogger("emq.worker")
 
 _MAX_LOGGED_PROBLEMS = 100  # the maximum number of distinct problems that one handler logs
@@ -33,48 +38,81 @@ def cannot_run(reason: str, wait_ms: int | timedelta = WAIT_FOR_WORKER) -> Again
     return Unrunnable(reason, wait_ms) if wait_ms else Again(error=reason)
 
 
-class TaskHandler:
+class TaskWorkload(Workload):
     """Passes each job to the runner of its task.
 
     Args:
         wait_ms: how long a job that this worker cannot run waits for another.
     """
 
-    def __init__(
-        self, runners: Iterable[Runner], workload: Workload, wait_ms: int | timedelta = WAIT_FOR_WORKER
-    ) -> None:
-        self.runners: dict[str, Runner] = {runner.task.name: runner for runner in runners}
-        self._by_prefix = {
-            TASK_PREFIX + name.encode(): runner for name, runner in self.runners.items() if "\\" not in name
-        }
-        self._workload = workload
+    def __init__(self, wait_ms: int | timedelta = WAIT_FOR_WORKER) -> None:
+        self.runners: dict[str, Runner] = {}
+        self._by_prefix: dict[bytes, Runner] = {}
         self._wait_ms = wait_ms
         self._logged_problems: set[str] = set()
         self._has_outbox: bool | None = None
+        self._relay: OutboxRelay | None = None
 
-    def attach(self) -> Workload:
-        """Make this the handler of its workload, and return the workload."""
-        workload = self._workload
-        workload.run, workload.refusal_for, workload.refuse = self.run, self._refusal_for, self._refuse
-        workload.policy_for = self._policy_for if self.has_policies() else None
-        for runner in self.runners.values():
-            if isinstance(runner, BatchRunner):
-                task, fits, run = runner.task, partial(self._fits, runner), partial(self._run_batch, runner)
-                workload.batches[task.queue_name] = Batching(
-                    task.size, task.wait_ms, task.concurrency, fits, run
-                )
-        return workload
+    if not TYPE_CHECKING:
+
+        def __call__(self, *args: object, **kwargs: object) -> None:
+            raise self.refuse(
+                "emq.tasks(...) cannot be called or wrapped, because the worker must read its outbox, schedules and "
+                "limits: pass it to the worker itself, and turn the wrapper into emq.App(middleware=[...])"
+            )
+
+    def add(self, runner: Runner) -> None:
+        """Run one more task."""
+        self.runners[name := runner.task.name] = runner
+        self.has_policies |= runner.policy is not None
+        if "\\" not in name:
+            self._by_prefix[TASK_PREFIX + name.encode()] = runner
 
     def find(self, name: str) -> Runner | None:
         """Return the runner of a task, when its job is claimed."""
         return self.runners.get(name)
 
-    def has_policies(self) -> bool:
-        """Return whether the worker must look up each job's options when it claims the job."""
-        return any(runner.policy for runner in self.runners.values())
+    def why_unknown(self, name: str) -> str:
+        """Return why there is no runner for a task."""
+        return f"unknown task {name!r:.80}; this worker has {', '.join(sorted(self.runners))}"
+
+    def refuse(self, reason: str) -> Again:
+        """Log why a job cannot run here, and return the outcome that keeps it for another worker."""
+        outcome = cannot_run(reason, self._wait_ms)
+        if isinstance(outcome, Unrunnable):
+            self._log_once(reason, "Such jobs are kept, because another worker may be able to run them")
+        else:
+            self._log_once(reason, "Such jobs fail their attempts")
+        return outcome
+
+    def batching(self, queue: str) -> Batching | None:
+        for runner in self.runners.values():
+            if isinstance(runner, BatchRunner) and (task := runner.task).queue_name == queue:
+                fits, run = partial(self._fits, runner), partial(self._run_batch, runner)
+                return Batching(task.size, task.wait_ms, task.concurrency, fits, run)
+        return None
+
+    def relay(self, conn: Connector) -> OutboxRelay | None:
+        if (outbox := self.outbox()) is None:
+            return None
+        if self._relay is None or (self._relay.conn, self._relay.store) != (conn, outbox):
+            from ...outbox import database, relay  # deferred: most workers do not need them
+
+            self._relay = relay.OutboxRelay(outbox, conn, self.queues, database.Database(outbox, self.turn))
+        return self._relay
+
+    def policy_for(self, payload: bytes) -> JobPolicy | None:
+        runner = self._runner_for(payload)
+        return runner.policy if runner else None
+
+    def refusal_for(self, claim: Claim) -> Unrunnable | None:
+        try:
+            self._read_call(claim.payload)
+        except Unrunnable as refusal:
+            return refusal
+        return None
 
     async def run(self, job: HeldJob) -> object:
-        """Run the task that a job names, and return the job's outcome."""
         runner, values = self._read_call(job.payload)
         name = runner.task.name
         if (claim := current_claim()) is not None and claim.payload is not job.payload:
@@ -117,7 +155,7 @@ class TaskHandler:
     def _prepare_lease(self, job: HeldJob, runner: Runner, name: bytes) -> None:
         """Record what the server must keep once a job has completed."""
         if self._has_outbox is None:  # decided only now, because an app may get its outbox in its lifespan
-            self._has_outbox = self._workload.outbox() is not None
+            self._has_outbox = self.outbox() is not None
         lease = job.lease
         lease._task = name
         if self._has_outbox or job.max_attempts == 1:
@@ -132,7 +170,7 @@ class TaskHandler:
     def _require_same_options(self, runner: Runner, claimed_payload: bytes) -> None:
         """Refuse a job whose payload a middleware has replaced, if the worker has admitted it with other options."""
         if self._options_of(self._runner_for(claimed_payload)) != self._options_of(runner):
-            raise self._refuse(
+            raise self.refuse(
                 f"a middleware replaced a payload with a call of task {runner.task.name}, so the worker could not "
                 "apply that task's attempts, timeout, backoff or finish; keep the task's name readable, and change "
                 "only the arguments"
@@ -142,11 +180,7 @@ class TaskHandler:
         if runner is None:
             return None, None, None, False
         task = runner.task
-        return task.attempts, task.timeout_ms, task.backoff, task.name in self._workload.finishing
-
-    def _policy_for(self, payload: bytes) -> JobPolicy | None:
-        runner = self._runner_for(payload)
-        return runner.policy if runner else None
+        return task.attempts, task.timeout_ms, task.backoff, task.name in self.finishing
 
     def _runner_for(self, payload: bytes) -> Runner | None:
         """Find the runner of a job, usually without parsing its payload."""
@@ -159,30 +193,11 @@ class TaskHandler:
     def _read_call(self, payload: bytes) -> tuple[Runner, object]:
         name, arguments, details = parse_payload(payload)
         if (runner := self.runners.get(name)) is None:
-            if name in self._workload.unsupported:
-                raise self._refuse(self._workload.unsupported[name][1])
-            raise self._refuse(
-                f"unknown task {name!r:.80}; this worker has {', '.join(sorted(self.runners))}"
-            )
+            raise self.refuse(self.why_unknown(name))
         try:
             return runner, runner.read(arguments, details)
         except ValueError as error:
-            raise self._refuse(f"invalid arguments for task {name}: {error}") from error
-
-    def _refusal_for(self, claim: Claim) -> Unrunnable | None:
-        try:
-            self._read_call(claim.payload)
-        except Unrunnable as refusal:
-            return refusal
-        return None
-
-    def _refuse(self, reason: str) -> Again:
-        outcome = cannot_run(reason, self._wait_ms)
-        if isinstance(outcome, Unrunnable):
-            self._log_once(reason, "Such jobs are kept, because another worker may be able to run them")
-        else:
-            self._log_once(reason, "Such jobs fail their attempts")
-        return outcome
+            raise self.refuse(f"invalid arguments for task {name}: {error}") from error
 
     def _log_once(self, problem: str, consequence: str) -> None:
         if problem not in self._logged_problems and len(self._logged_problems) < _MAX_LOGGED_PROBLEMS:

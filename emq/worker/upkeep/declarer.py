@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from ...errors import Closed, NotSent, Uncertain
 from ...support.background import call_on, wait_at_most
+from ..helper import Helper
 from ..retries import Retries
 
 if TYPE_CHECKING:
@@ -23,7 +24,7 @@ MAX_SYNC_INTERVAL_S = 3_600.0
 _REGISTERING = "registering schedules"
 
 
-class Declarer:
+class Declarer(Helper):
     """Syncs a queue's declarations, if the worker's handler has any.
 
     A sync takes several commands for each declaration, so it is skipped while the heartbeat finds them in force.
@@ -69,6 +70,12 @@ class Declarer:
         if self._declarations is None:
             return ()
         return self._declarations.checks(renews_schedules=self._renews_schedules)
+
+    @property
+    def schedules(self) -> list[tuple[str, bytes, str | None]]:
+        """The name, payload and lane of each declared schedule."""
+        schedules = self._declarations.schedules if self._declarations else ()
+        return [(each.name, each.payload.encode(), each.lane) for each in schedules]
 
     def on_repeats(self, stored: Iterable[Repeat]) -> None:
         """Compare the schedules with new copies of the queue's repeats.
@@ -142,8 +149,3 @@ class Declarer:
             if wait_s <= 0:
                 return
             await wait_at_most(wait_s, self._is_due)
-
-    async def when_ready(self, work: Callable[[], Awaitable[None]]) -> None:
-        """Wait until the declarations are registered, and then run ``work``."""
-        await self.ready.wait()
-        await work()

@@ -18,6 +18,7 @@ from ...queue.deaths import enqueue_hooks
 from ...queue.flow_signals import CancelSignals, FlowSignals
 from ...queue.queue import Queue
 from ...support.background import cancel_and_wait, start_task, wait_at_most
+from ..helper import Helper
 from ..retries import Retries
 from ..workload import Workload
 
@@ -73,7 +74,7 @@ class _Courier:
             return is_drained
 
 
-class Delivery:
+class Delivery(Helper):
     """Delivers a queue's flow signals and enqueues its hooks. Maintenance wakes it at each tick that finds any.
 
     The record of a death is a copy of a payload, and it names the task to run. A raw payload may be an outsider's text

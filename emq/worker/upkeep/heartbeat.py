@@ -18,7 +18,7 @@ import secrets
 import socket
 import sys
 import time
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple
 
 from ...errors import Closed, NotSent, ServerRefused, Uncertain, reason_of
@@ -27,6 +27,7 @@ from ...queue.declarations import Entry
 from ...queue.queue import Queue
 from ...results import Refused
 from ...support.clock import now
+from ..helper import Connect, Helper
 from ..running.dispatcher import Dispatcher
 from ..running.tally import Failures, LastRun, TaskTally, count_successes
 from .declarer import Declarer
@@ -65,7 +66,7 @@ class _Runs(NamedTuple):
         return self.kind, self.name, run, self.counts and f"{failure} {self.counts}"
 
 
-class Heartbeat:
+class Heartbeat(Helper):
     """The heartbeats of one worker. A failure loses no count, and affects no job.
 
     Args:
@@ -76,12 +77,14 @@ class Heartbeat:
 
     def __init__(
         self,
+        queue: Queue,
         dispatcher: Dispatcher,
         declarer: Declarer,
         poll_ms: int,
         health: Callable[[], dict[str, Any]],
-        on_loss: Callable[[], None] = lambda: None,
+        on_loss: Callable[[], None],
     ) -> None:
+        self._queue = queue
         self._dispatcher = dispatcher
         self._declarer = declarer
         self._health = health
@@ -101,8 +104,8 @@ class Heartbeat:
         self._batch_number = 0
         self._has_warned = False
 
-    async def run(self, connect: Callable[[], Awaitable[Queue]]) -> None:
-        """Run on the keeper's thread until cancelled. ``connect`` returns the queue on the keeper's connection."""
+    async def watch(self, connect: Connect) -> None:
+        """Send heartbeats until cancelled."""
         due_at = -math.inf
         while True:
             started_at = time.monotonic()
@@ -123,13 +126,13 @@ class Heartbeat:
                     await asyncio.sleep(QUIET_INTERVAL_S - NEWS_INTERVAL_S)
             await asyncio.sleep(NEWS_INTERVAL_S)
 
-    async def finish(self, queue: Queue) -> None:
-        """Report the remaining runs, and that the worker has shut down. Call this after :meth:`run` has ended."""
+    async def finish(self) -> None:
+        """Report the remaining runs, and that the worker has shut down."""
         with contextlib.suppress(Exception):
             async with asyncio.timeout(FINAL_TIMEOUT_S):
                 if self._has_news():
-                    await self._send(queue)
-                await write_heartbeat(queue, self._id, None, self._batch_number)
+                    await self._send(self._queue)
+                await write_heartbeat(self._queue, self._id, None, self._batch_number)
 
     async def _send(self, queue: Queue, checks: Sequence[Entry] = ()) -> bool:
         """Send the state and every unreported run. Return whether ``checks`` hold."""

@@ -7,7 +7,7 @@ import logging
 import math
 import random
 import time
-from collections.abc import Awaitable, Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, TypeVar
 
@@ -21,6 +21,7 @@ from ...queue.tick import Needs, read_needs
 from ...support.background import wait_at_most
 from ...support.clock import now
 from ..claiming.waiting import Waiting
+from ..helper import Helper
 from ..options import WorkerOptions
 from ..retries import Retries
 from .delivery import Delivery
@@ -90,7 +91,7 @@ async def _purge_dead_letters(queue: Queue, keep_ms: int, cursor: bytes) -> tupl
     return await purge_page(queue.conn, keys, await queue.conn.clock(keys.base) - keep_ms, cursor)
 
 
-class Maintenance:
+class Maintenance(Helper):
     """Requeues jobs with expired leases (reaping) and makes due jobs claimable (promotion), even in a busy worker.
 
     Both steps run at a regular interval, called a tick. Promotion also runs whenever the next scheduled job is due.
@@ -111,6 +112,7 @@ class Maintenance:
         waiting: the claim loop's wait, which depends on the ticks.
         on_repeats: called with the queue's repeats when they may have changed.
         task_lanes: the lane of each of the worker's tasks, for the repeats that call them.
+        preconditions: the events that must be set, in this order, before the first tick.
     """
 
     def __init__(
@@ -122,12 +124,14 @@ class Maintenance:
         waiting: Waiting,
         on_repeats: Callable[[Iterable[Repeat]], None],
         task_lanes: Mapping[str, str | None],
+        preconditions: Sequence[asyncio.Event],
     ) -> None:
         from ...queue.repeat_copies import RepeatCopies  # deferred: producers do not need it
 
         self._jobs = queue.lanes
         self._repeats = queue.repeats
         self._task_lanes = task_lanes
+        self._preconditions = preconditions
         self._tick_s = options.beat_ms / 1000
         self._retries = retries
         self._delivery = delivery
@@ -162,6 +166,8 @@ class Maintenance:
 
     async def run(self) -> None:
         """Run until cancelled."""
+        for event in self._preconditions:
+            await event.wait()
         tick_at = -math.inf
         while True:
             if time.monotonic() >= min(tick_at, self._extra_tick_at, self._retry_at):

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Iterable
 
 from ...connection.capabilities import find_limitation
 from ...errors import Closed, EmqError, ServerRefused
 from ...keys import Keyspace
 from ...queue.queue import Queue
 from ...scripts import script
+from ..helper import Connect, Helper
 
 RETRY_AFTER_S = 1.0
 
@@ -42,7 +43,7 @@ async def require_permissions(queue: Queue) -> None:
     _require_needed(queue, commands)
 
 
-class PermissionCheck:
+class PermissionCheck(Helper):
     """Keeps a worker from touching any job until the server has said what the worker's account may run.
 
     Args:
@@ -70,6 +71,22 @@ class PermissionCheck:
                 extra={"event_key": "emq.worker.permissions_missing"},
             )
         self._let_begin()
+
+    async def watch(self, connect: Connect) -> None:
+        """Log what the server lacks, if anything. Ask until it has answered."""
+        while True:
+            try:
+                limitation = await find_limitation((await connect()).conn, self._queue.name)
+                break
+            except (EmqError, OSError):
+                await asyncio.sleep(RETRY_AFTER_S)
+        if limitation:
+            log.warning(
+                "queue %s may stop, because %s",
+                self._queue.name,
+                limitation,
+                extra={"event_key": "emq.server.unsupported"},
+            )
 
     async def _ask(self) -> list[str]:
         while True:
@@ -102,21 +119,3 @@ def _acl_rules(queue: Queue, commands: list[str]) -> str:
     # The server does not say whether it refuses PUBLISH or its channel.
     channels = [f"&{Keyspace(queue.name).base}*"] if "publish" in commands else []
     return " ".join([*(f"+{name}" for name in commands), *channels])
-
-
-async def warn_of_limitation(connect: Callable[[], Awaitable[Queue]]) -> None:
-    """Log what the server lacks, if anything. Ask until it has answered."""
-    while True:
-        try:
-            queue = await connect()
-            limitation = await find_limitation(queue.conn, queue.name)
-            break
-        except (EmqError, OSError):
-            await asyncio.sleep(RETRY_AFTER_S)
-    if limitation:
-        log.warning(
-            "queue %s may stop, because %s",
-            queue.name,
-            limitation,
-            extra={"event_key": "emq.server.unsupported"},
-        )

@@ -263,7 +263,7 @@ async def test_a_run_until_empty_logs_each_long_wait_for_a_rate_once(
         return False
 
     worker = emq.Worker(make.jobs, work)
-    monkeypatch.setattr(worker, "_wait_for_work", wake_at_once)
+    monkeypatch.setattr(worker._claim_loop, "_wait_for_work", wake_at_once)
     await worker.run(until_empty=until_empty)
 
     assert len(records(caplog, "emq.worker.waiting_for_rate")) == lines

@@ -35,7 +35,7 @@ async def test_retry_without_delay_runs_again_at_once(conn: emq.Connector, queue
 
     worker = emq.Worker(conn.queue(queue), each, options=emq.WorkerOptions(beat_ms=600_000))
     async with running(worker):
-        await until(lambda: worker._waiting.pop is not None)  # the worker is idle
+        await until(lambda: worker._upkeep.waiting.pop is not None)  # the worker is idle
         await jobs.enqueue(emq.mint("JOB"), b"x")
         async with asyncio.timeout(60):
             await again.wait()

@@ -58,7 +58,7 @@ async def test_idle_worker_wakes_for_new_work_from_any_source(
     )
     options = emq.WorkerOptions(beat_ms=600_000)
     async with running(emq.Worker(conn.queue(lanes.name), handle, options=options)) as worker:
-        await until(lambda: worker._waiting.pop is not None)
+        await until(lambda: worker._upkeep.waiting.pop is not None)
         assert not seen.is_set()
 
         if where == "new lane":

@@ -237,7 +237,7 @@ async def test_until_empty_runs_the_task_that_a_receiver_enqueues_after_a_crash(
     enqueue(crashed, jobs, attempts=1)
     await crash(jobs)
     worker, worker_is_idle = emq.Worker(jobs, django_handler()), threading.Event()
-    original_drained, worker._death_reporter.drained = worker._death_reporter.drained, drained
+    original_drained, worker._upkeep.deaths.drain = worker._upkeep.deaths.drain, drained
     signals.task_finished.connect(receive)
     try:
         await worker.run(until_empty=True)

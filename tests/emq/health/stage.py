@@ -59,8 +59,12 @@ class Stage:
         conn = await self.stack.enter_async_context(self.package.connect(url))
         settings = self.package.WorkerOptions(**{"beat_ms": 20, "grace_ms": 1} | options)
         worker = self.package.Worker(conn.queue(queue), self.package.tasks(app), options=settings)
-        self._heartbeats.append(beat := worker._make_heartbeat())
-        worker._make_heartbeat = lambda: beat
+        if self.package is emq:
+            beat = worker._helpers[-1]
+        else:  # the previous release creates it only when the worker runs
+            beat = worker._make_heartbeat()
+            worker._make_heartbeat = lambda: beat
+        self._heartbeats.append(beat)
         await self.stack.enter_async_context(running(worker))
         self.workers[worker] = queue
         await until(lambda: beat._reported_state)

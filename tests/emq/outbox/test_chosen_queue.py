@@ -14,7 +14,7 @@ async def test_a_commit_wakes_the_worker_of_the_chosen_queue(shop, conn):
     worker = emq.Worker(urgent, shop.handler(), options=emq.WorkerOptions(beat_ms=3_600_000))
 
     async with running(worker):
-        await until(lambda: worker._outbox_relay and worker._outbox_relay._is_idle.is_set())
+        await until(lambda: worker._upkeep.relay and worker._upkeep.relay._is_idle.is_set())
         shop.commit("a", queue=urgent.name)
         await until(lambda: shop.ran)
 

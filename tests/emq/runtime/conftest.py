@@ -61,13 +61,15 @@ async def time_out_in_thread(worker: emq.Worker, end: threading.Event) -> None:
 
 async def until_idle(worker: emq.Worker) -> None:
     """Wait until the worker has found nothing to claim and is waiting for a wake token."""
-    await until(lambda: worker._waiting.pop is not None)
+    await until(lambda: worker._upkeep.waiting.pop is not None)
 
 
 async def until_saturated(worker: emq.Worker) -> None:
     """Wait until the worker has no capacity, and no claim or settlement in flight that could change that."""
     await until(
-        lambda: not worker._dispatcher.capacity and worker._claiming is None and not len(worker._completer)
+        lambda: (
+            not worker._dispatcher.capacity and worker._claimer.request is None and not len(worker._completer)
+        )
     )
 
 

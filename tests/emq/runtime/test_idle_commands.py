@@ -41,7 +41,7 @@ class IdleWorker:
         monkeypatch.setattr(maintenance, "now", lambda: self._now_s)
         for timer in (
             "maintenance.Maintenance.run",
-            "heartbeat.Heartbeat.run",
+            "heartbeat.Heartbeat.watch",
             "declarer.Declarer._wait_until_due",
         ):
             monkeypatch.setattr(f"emq.worker.upkeep.{timer}", lambda *_: asyncio.Event().wait())
@@ -49,40 +49,40 @@ class IdleWorker:
         monkeypatch.setattr(ownership.Ownership, "run", lambda _: asyncio.Event().wait())
         monkeypatch.setattr(ownership.Ownership, "note_loss", lambda _: setattr(self, "_is_record_due", True))
         self.worker = emq.Worker(jobs, emq.tasks(app), options=emq.WorkerOptions(beat_ms=poll_s * 1_000))
-        self._heartbeat = self.worker._make_heartbeat()
+        self._heartbeat = self.worker._helpers[-1]
 
     async def tick(self, count: int = maintenance.COPY_INTERVAL_TICKS) -> None:
         for _ in range(count):
             self._now_s += self.poll_s
-            assert await self.worker._maintenance._tick(is_first=False)
+            assert await self.worker._upkeep.maintenance._tick(is_first=False)
 
     async def beat(self) -> None:
         """Send two heartbeats, because only one of them renews the schedules."""
         for _ in range(2):
-            assert await self._heartbeat._send(self._jobs, self.worker._declarer.checks)
-            self.worker._declarer.on_checked(True)
+            assert await self._heartbeat._send(self._jobs, self.worker._upkeep.declarer.checks)
+            self.worker._upkeep.declarer.on_checked(True)
         if self._is_record_due:  # only a worker's first heartbeat should ask for this
             await self.record()
 
     async def record(self) -> None:
         """Record that the worker's app serves the queue."""
         self._is_record_due = False
-        await self.worker._ownership._exchange(['["shop", "task0"]'])
+        await self.worker._claimer.ownership._exchange(['["shop", "task0"]'])
 
     async def end_wait(self) -> None:
         """Let the wait for work time out, after a tick that found no job. The worker then waits again."""
         await until(lambda: self.waits_s)
-        self.worker._waiting.on_tick(False)
+        self.worker._upkeep.waiting.on_tick(False)
         count = len(self.waits_s)
         self._may_pop.release()
         await until(lambda: len(self.waits_s) > count)
 
     async def is_sync_due(self) -> bool:
         await asyncio.sleep(0)  # a heartbeat answers through the loop
-        return self.worker._declarer._is_due.is_set()
+        return self.worker._upkeep.declarer._is_due.is_set()
 
     async def sync(self) -> None:
-        if declarations := self.worker._declarer._declarations:
+        if declarations := self.worker._upkeep.declarer._declarations:
             await declarations.sync()
 
 
@@ -213,13 +213,13 @@ async def test_the_next_tick_fires_a_repeat_that_woke_nobody(scheduled, index: s
 @pytest.mark.slow
 async def test_ticks_correct_the_timer_of_a_repeat_from_the_servers_clock(scheduled) -> None:
     idle, _ = scheduled
-    idle.worker._maintenance._due_at = math.inf
+    idle.worker._upkeep.maintenance._due_at = math.inf
 
     await idle.tick(1)
-    assert idle.worker._maintenance._due_at == math.inf
+    assert idle.worker._upkeep.maintenance._due_at == math.inf
 
     await idle.tick(round(maintenance.CLOCK_INTERVAL_S))
-    assert idle.worker._maintenance._due_at < math.inf
+    assert idle.worker._upkeep.maintenance._due_at < math.inf
 
 
 @pytest.mark.parametrize(
@@ -265,7 +265,7 @@ async def test_a_worker_does_not_renew_the_schedule_that_has_replaced_its_own(sc
 
     await idle.sync()
 
-    assert not idle.worker._declarer.checks
+    assert not idle.worker._upkeep.declarer.checks
 
 
 @pytest.mark.slow
@@ -274,4 +274,4 @@ async def test_a_heartbeat_reports_a_schedule_whose_declaration_has_expired(sche
 
     await jobs.conn.command("DEL", emq.Keyspace(jobs.name).declared + "task:report")
 
-    assert not await idle._heartbeat._send(jobs, idle.worker._declarer.checks)
+    assert not await idle._heartbeat._send(jobs, idle.worker._upkeep.declarer.checks)

@@ -166,7 +166,7 @@ async def test_worker_fires_due_repeats_without_waiting_for_its_tick(conn: emq.C
     await conn.command("HSET", keys.record("theirs"), "every_ms", "3600000", "template", "theirs")
     await conn.command("ZADD", keys.repeat, 1, "theirs")
     async with running(worker):
-        await until(lambda: given == [b"theirs"] and worker._waiting.pop is not None)
+        await until(lambda: given == [b"theirs"] and worker._upkeep.waiting.pop is not None)
 
         await mail.repeats.every("ours", every_ms=50, payload="ours")
 

@@ -13,6 +13,7 @@ import emq.sync
 from emq.errors import LeaseLost
 from emq.keys import Keyspace
 from emq.testing import held_job, run_until_empty
+from emq.worker.claim_loop import ClaimLoop
 
 
 @emq.App().task
@@ -163,13 +164,13 @@ def rate_waits(monkeypatch: pytest.MonkeyPatch) -> list[float]:
     """Record each wait of a worker for a rate limit, and let that time pass at once. Fail instead of hanging."""
     waits: list[float] = []
 
-    async def skip_wait(worker: emq.Worker, max_s: float) -> bool:
+    async def skip_wait(loop: ClaimLoop, max_s: float) -> bool:
         assert max_s < 60, "the helper waits for a long rate limit"
         waits.append(max_s)
-        await worker._conn.command("DEL", Keyspace(worker._queue.name).base + "taken")
+        await loop._queue.conn.command("DEL", Keyspace(loop._queue.name).base + "taken")
         return False
 
-    monkeypatch.setattr(emq.Worker, "_wait_for_work", skip_wait)
+    monkeypatch.setattr(ClaimLoop, "_wait_for_work", skip_wait)
     return waits
 
 

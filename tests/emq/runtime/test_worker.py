@@ -201,7 +201,7 @@ async def test_one_burst_wakes_as_many_idle_workers_as_needed(
     options = WorkerOptions(beat_ms=600_000, concurrency=1)
     workers = [Worker(conn.queue(queue), handle, options=options) for _ in range(3)]
     async with running(workers[0]), running(workers[1]), running(workers[2]):
-        await until(lambda: all(worker._waiting.pop is not None for worker in workers))
+        await until(lambda: all(worker._upkeep.waiting.pop is not None for worker in workers))
 
         ids = await enqueued(jobs, 3)
         await until(lambda: len(busy) == 3)
@@ -315,10 +315,10 @@ async def test_worker_claims_nothing_until_a_paused_queue_is_resumed(
 
     async with running(Worker(conn.queue(queue), handle, options=WorkerOptions(beat_ms=600_000))) as worker:
         await until_idle(worker)
-        first_wait = worker._waiting.pop
+        first_wait = worker._upkeep.waiting.pop
         await enqueued(jobs, 3)
         # The new jobs wake the worker, which tries to claim them and then waits again.
-        await until(lambda: worker._waiting.pop not in (None, first_wait))
+        await until(lambda: worker._upkeep.waiting.pop not in (None, first_wait))
         assert worker.stats.claimed == 0
 
         await admin.resume()

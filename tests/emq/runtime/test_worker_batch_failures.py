@@ -118,12 +118,12 @@ async def test_released_first_attempts_return_in_full_batches(mail):
     ids, calls = await enqueued(mail, 6), []
 
     def claim_too_slowly(claims, leased_at):
-        del worker._dispatch
+        worker._claimer._dispatch = worker._dispatch
         worker._dispatch(claims, leased_at)
         make_late(worker)
 
     worker = emq.Worker(mail, batch=failing_on(None, calls), options=emq.WorkerOptions(max_attempts=2))
-    worker._dispatch = claim_too_slowly
+    worker._claimer._dispatch = claim_too_slowly
     await worker.run(until_empty=True)
 
     assert (calls, worker.stats.claimed) == ([ids], 12)

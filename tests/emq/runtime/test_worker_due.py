@@ -38,7 +38,7 @@ async def test_job_scheduled_while_the_worker_is_idle_starts_when_due(
 ) -> None:
     distant, first, second = emq.mint_many("JOB", 3)
     async with running(worker):
-        await until(lambda: worker._waiting.pop is not None)
+        await until(lambda: worker._upkeep.waiting.pop is not None)
         began = time.monotonic()
         await jobs.enqueue_in(distant, b"", delay_ms=600_000)
         await jobs.enqueue_in(first, b"", delay_ms=100)
@@ -88,10 +88,10 @@ async def test_worker_does_not_poll_for_a_distant_job(
     await jobs.enqueue_in(emq.mint("JOB"), b"", delay_ms=3_600_000)
 
     async with running(worker):
-        await until(lambda: worker._waiting.pop is not None and len(promote_calls) >= 1)
+        await until(lambda: worker._upkeep.waiting.pop is not None and len(promote_calls) >= 1)
         await jobs.enqueue(emq.mint("JOB"), b"")
         await until(lambda: worker.stats.completed == 1)
-        await until(lambda: worker._waiting.pop is not None)
+        await until(lambda: worker._upkeep.waiting.pop is not None)
 
     # It promotes only at startup and when woken.
     assert len(promote_calls) <= 4

@@ -85,7 +85,7 @@ async def test_a_worker_stops_claiming_when_its_keeper_cannot_reconnect(admin, m
 async def test_the_gate_wakes_the_worker_once_and_warns_once_after_five_failures(jobs, caplog, monkeypatch):
     monkeypatch.setattr("emq.worker.leasing.lease_gate.CHECK_INTERVAL_S", 0)
     changed, retries = asyncio.Event(), Retries("mail", asyncio.Event())
-    gate, seen = LeaseGate("mail", retries, changed), []
+    gate, seen = LeaseGate(jobs, retries, changed), []
     outcomes = [*[emq.NotSent("refused")] * 6, jobs, jobs] * 2
 
     async def connect():

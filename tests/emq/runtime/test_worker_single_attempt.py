@@ -39,7 +39,8 @@ class Recorder:
 async def calls_of(jobs: emq.Queue, options: emq.WorkerOptions = ONCE, **policy: int) -> list[str]:
     """Run a worker until the queue is empty, and return the ids that its handler received."""
     handler = Recorder()
-    workload = Workload(run=handler, policy_for=lambda _: JobPolicy(**policy))
+    workload = Workload()
+    workload.run, workload.has_policies, workload.policy_for = handler, True, lambda _: JobPolicy(**policy)
     await emq.Worker(jobs, workload, options=options).run(until_empty=True)
     return handler.calls
 
@@ -325,7 +326,8 @@ class MarksItself(Recorder):
     def __init__(self, first_checkpoint) -> None:
         super().__init__()
         self._first_checkpoint = first_checkpoint
-        self.workload = Workload(run=self, marks_start=True)
+        self.workload = Workload()
+        self.workload.run, self.workload.marks_start = self, True
 
     async def __call__(self, job: emq.HeldJob) -> None:
         await start_with(self._first_checkpoint(job))

@@ -107,9 +107,9 @@ async def test_a_repeat_that_cannot_fire_does_not_make_delayed_jobs_wait_for_tic
     refused.add("repeat_fire")
     worker = emq.Worker(jobs, asyncio.sleep)
 
-    await worker._maintenance.promote_now()
+    await worker._upkeep.maintenance.promote_now()
 
-    assert worker.stats.promoted or worker._maintenance._due_at < maintenance.time.monotonic() + 1
+    assert worker.stats.promoted or worker._upkeep.maintenance._due_at < maintenance.time.monotonic() + 1
 
 
 async def test_a_refused_step_ends_when_another_worker_has_done_its_work(conn, jobs, refused, caplog):

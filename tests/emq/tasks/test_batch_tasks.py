@@ -433,9 +433,9 @@ async def test_the_manuals_account_is_enough(own_real_server):
 
     async with emq.connect(url) as conn, running(emq.Worker(conn.queue("record"), emq.tasks(app))) as worker:
         await record.using(lane="acme").aenqueue(1)
-        await until(lambda: worker._claim_wait_s)
+        await until(lambda: worker._claimer.wait_s)
         await record.aenqueue(1)
-        await until(lambda: worker.stats.completed == 2 and worker._claim_wait_s is None)
+        await until(lambda: worker.stats.completed == 2 and worker._claimer.wait_s is None)
     app._producer.close()
 
     assert (calls, accounts.refusals(own_real_server)) == ([[1, 1]], set())

@@ -149,7 +149,7 @@ async def test_an_app_that_uses_everything_drains_a_full_server(
             await conn.queue(name).admin.pause()
             worker = emq.Worker(conn.queue(name), emq.tasks(app), options=emq.WorkerOptions(beat_ms=50))
             await stack.enter_async_context(running(worker))
-            await worker._declarer.ready.wait()
+            await worker._upkeep.declarer.ready.wait()
         await whole.prepare().after(*(part.prepare() for _ in range(100))).aenqueue()
         for version in (1, 2):
             await reindex.using(key="index", debounce=1).aenqueue(version)

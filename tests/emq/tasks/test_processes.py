@@ -144,7 +144,7 @@ async def test_child_ignores_sigterm_and_is_replaced_without_failing_a_job_if_it
     assert await child() == first
     os.kill(first, signal.SIGKILL)
     assert await child() != first
-    await workload.on_stop()
+    await workload.close()
 
 
 async def test_killing_the_worker_leaves_no_process(

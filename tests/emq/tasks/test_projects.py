@@ -235,7 +235,7 @@ async def test_one_claim_can_hold_the_jobs_of_several_projects(default_queue: em
     from_django = emq.mint("JOB"), with_stamp(blog.send.payload(), "django:12345678:9abcdef0")
     await default_queue.enqueue_many([shop.send.job(), from_django, own := blog.send.job()])
 
-    claims = await worker._ownership.own_among(await default_queue.claim_batch(3))
+    claims = await worker._claimer.ownership.own_among(await default_queue.claim_batch(3))
 
     assert [claim.id for claim in claims] == [own[0]]
 
@@ -287,7 +287,9 @@ async def test_idle_workers_get_a_left_job_in_turn(default_queue: emq.Queue, emq
             for conn, each in zip(conns, (blog, shop), strict=True)
         ]
         for number in range(10):
-            await until(lambda: all(worker._waiting.pop for worker in workers), "both workers are idle")
+            await until(
+                lambda: all(worker._upkeep.waiting.pop for worker in workers), "both workers are idle"
+            )
             await (await shop.send.aenqueue(number)).result(timeout=90)
 
     assert (shop.ran, blog.ran) == ([*range(10)], [])

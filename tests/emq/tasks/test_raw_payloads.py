@@ -144,7 +144,7 @@ async def test_no_death_of_an_imitation_creates_a_job(emq_conn, payments, death)
 
     await DEATHS[death](webhooks, [(emq.mint("JOB"), text) for text in texts])
     async with running(emq.Worker(webhooks, give_up, options=emq.WorkerOptions(beat_ms=10))) as worker:
-        await until(lambda: worker._delivery._has_warned)
+        await until(lambda: worker._upkeep.delivery._has_warned)
     await run_until_empty(webhooks, give_up)
 
     assert len(texts) <= (await webhooks.counts()).dead

@@ -282,14 +282,14 @@ async def test_a_worker_that_polls_slowly_does_not_restore_an_occurrence_that_ha
         jobs = conn.queue("reports")
         app, options = app_with(jobs, every=timedelta(days=1)), emq.WorkerOptions(beat_ms=DAY_MS)
         async with running(emq.Worker(jobs, emq.tasks(app), options=options)) as worker:
-            copies = worker._maintenance._repeat_copies
+            copies = worker._upkeep.maintenance._repeat_copies
             (before,) = await until(lambda: [*copies])
-            firing = worker._maintenance._repeats if fired_by == "itself" else Repeats(conn, jobs.name)
+            firing = worker._upkeep.maintenance._repeats if fired_by == "itself" else Repeats(conn, jobs.name)
             firing._clock = lambda: before.next_ms
             assert await firing.fire()
             after = await jobs.repeats.browse()
 
-            await worker._maintenance.promote_now()  # as every worker does at a due time
+            await worker._upkeep.maintenance.promote_now()  # as every worker does at a due time
             await until(lambda: [*copies] != [before])
 
         await conn.command("FLUSHALL")

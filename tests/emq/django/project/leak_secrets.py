@@ -39,7 +39,7 @@ django.setup()
 logging.basicConfig(level=logging.DEBUG)
 
 from emq.django.framework import PACKAGE  # noqa: E402
-from emq.django.project_workload import project_workload  # noqa: E402
+from emq.django.project_workload import ProjectWorkload  # noqa: E402
 
 django_task = sys.modules[PACKAGE].task
 ARGUMENT, RESULT = os.environ["ARGUMENT"], os.environ["RESULT"]
@@ -128,7 +128,7 @@ async def work():
         payload = json.dumps({"task": "charge", "arguments": {"card": {"number": ARGUMENT}}})
         await conn.queue("cards").enqueue(emq.mint("JOB"), payload)
         await run_until_empty(conn.queue("cards"), emq.tasks(app), options=options)
-        await run_until_empty(django_conn.queue("default"), project_workload(), options=options)
+        await run_until_empty(django_conn.queue("default"), ProjectWorkload(), options=options)
 
 
 def start_sentry():

@@ -17,11 +17,11 @@ def show(event, hint):
 
 
 async def work(url):
-    from emq.django.project_workload import project_workload
+    from emq.django.project_workload import ProjectWorkload
 
     async with emq.connect(url) as conn:
         options = emq.WorkerOptions(concurrency=1, max_attempts=1)
-        await run_until_empty(conn.queue("default"), project_workload(), options=options, skip_delays=True)
+        await run_until_empty(conn.queue("default"), ProjectWorkload(), options=options, skip_delays=True)
 
 
 if __name__ == "__main__":

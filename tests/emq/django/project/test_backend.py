@@ -26,7 +26,7 @@ import emq
 from emq.app.options import TaskOptions
 from emq.django import EmqBackend, options, report_progress
 from emq.django.calls import as_sent, as_stored, to_json
-from emq.django.project_workload import project_workload
+from emq.django.project_workload import ProjectWorkload
 from emq.django.schedules import schedules_of
 from emq.errors import Died, MalformedArgument
 from emq.integrations.django.connections import fresh_connections
@@ -404,7 +404,7 @@ def test_a_job_that_this_worker_cannot_run_waits_uncharged_but_fails_in_run_task
     payload = json.dumps({"task": path, "arguments": {"call": call}})
     queue.enqueue(id, payload)
 
-    queue.call(lambda queue: emq.Worker(queue, project_workload()).run(until_empty=True))
+    queue.call(lambda queue: emq.Worker(queue, ProjectWorkload()).run(until_empty=True))
     assert (queue.status(id), sent) == ("scheduled", [])
 
     queue.enqueue(id := emq.mint("JOB"), payload)
@@ -577,7 +577,8 @@ def test_schedules_follow_the_declarations(run_tasks, producer):
 
 def test_a_schedule_gets_its_last_run_from_a_job_that_another_worker_fired(producer):
     async def work(queue):
-        handler = project_workload(declarations=lambda queue: schedules_of(queue, "default"))
+        handler = ProjectWorkload()
+        handler.declarations = lambda queue: schedules_of(queue, "default")
         await emq.Worker(queue, handler).run(until_empty=True)
         return await read_last_runs(queue, [NIGHTLY]), await read_tasks(queue)
 
