@@ -7,6 +7,7 @@ import logging
 import threading
 from collections.abc import Callable
 from functools import partial
+from typing import NamedTuple
 
 from ..errors import LeaseLost
 from ..support.background import call_on, wait_at_most
@@ -19,6 +20,21 @@ OnLost = Callable[["Lease"], None]
 _lock = threading.Lock()
 
 log: logging.Logger = logging.getLogger("emq.leases")
+
+
+class Retention(NamedTuple):
+    """What the server keeps of a task's job once it has completed.
+
+    Attributes:
+        task: the name of the task, which the server keeps beside the result.
+        result_ms: how long the task keeps its results, if it has its own time.
+    """
+
+    task: bytes = b""
+    result_ms: int | None = None
+
+
+_NO_RETENTION = Retention()
 
 
 class Lease:
@@ -40,8 +56,6 @@ class Lease:
         "_is_lost",
         "_loop",
         "_on_lost",
-        "_remember_ms",
-        "_task",
         "_until",
         "_waiters",
         "_was_notified",
@@ -50,6 +64,7 @@ class Lease:
         "kept_id_ms",
         "progress_at",
         "renew_at",
+        "retention",
         "token",
     )
 
@@ -66,8 +81,7 @@ class Lease:
         self.token: int = token
         self.cancelled: bool = False
         self.kept_id_ms: int = 0
-        self._remember_ms: int | None = None  # how long the job's task keeps results, if it has its own time
-        self._task = b""  # the name of the job's task, which the server keeps beside its result
+        self.retention: Retention = _NO_RETENTION
         self.progress_at: float | None = None
         self.renew_at: float = renew_at
         self._until = until

@@ -269,7 +269,7 @@ class LeaseKeeper:
         copy = self.track(
             lease.id, lease.token, time.monotonic() + lease.until - now() - self._lease_ms / 1000
         )
-        copy.kept_id_ms, copy._remember_ms = lease.kept_id_ms, lease._remember_ms
+        copy.kept_id_ms, copy.retention = lease.kept_id_ms, lease.retention
         return copy
 
     def untrack(self, *leases: Lease) -> None:

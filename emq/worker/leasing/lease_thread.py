@@ -26,6 +26,11 @@ class Errand:
         self.ended: Future[None] = Future()
         self._task: asyncio.Task[None] | None = None
 
+    def begin(self, work: Coroutine[None, None, None], on_end: Callable[[Errand], None]) -> None:
+        """Start the coroutine. Call this on the errand's loop."""
+        self._task = asyncio.create_task(work)
+        self._task.add_done_callback(lambda _: on_end(self))
+
     def cancel(self) -> None:
         """Cancel the coroutine. Later calls do nothing, so that they cannot interrupt its cleanup."""
         call_on(self.loop, self._cancel)
@@ -56,14 +61,10 @@ class LeaseThread:
                 self._thread = threading.Thread(target=main, name="emq-leases", daemon=True)
             errand = Errand(self._loop, self._thread)
             self._errands.add(errand)
-            errand.loop.call_soon_threadsafe(self._begin, errand, work, context=Context())
+            errand.loop.call_soon_threadsafe(lambda: errand.begin(work(), self._end), context=Context())
         if is_first:
             errand.thread.start()
         return errand
-
-    def _begin(self, errand: Errand, work: Callable[[], Coroutine[None, None, None]]) -> None:
-        errand._task = asyncio.create_task(work())
-        errand._task.add_done_callback(lambda _: self._end(errand))
 
     def _end(self, errand: Errand) -> None:
         with self._lock:

@@ -133,9 +133,9 @@ async def answers_to(request: Awaitable[Sequence[Answer]], count: int) -> Sequen
 def _sender_for(jobs: QueueBase, ending: Ending) -> _Sender:
     outcome, lease = ending.outcome, ending.lease
     if outcome is DONE or isinstance(outcome, Result):
-        if lease is None or (lease._remember_ms is None and lease.kept_id_ms <= jobs.remember_ms):
+        if lease is None or (lease.retention.result_ms is None and lease.kept_id_ms <= jobs.remember_ms):
             return _complete
-        result_ms = jobs.remember_ms if lease._remember_ms is None else lease._remember_ms
+        result_ms = jobs.remember_ms if lease.retention.result_ms is None else lease.retention.result_ms
         # However briefly a task keeps its results, a resent enqueue must still be recognized as a duplicate.
         return _CompleteAndKeep(
             result_ms, max(result_ms, lease.kept_id_ms, min(jobs.remember_ms, REMEMBER_MS))
@@ -155,7 +155,7 @@ class _CompleteAndKeep:
     id_ms: int
 
     async def __call__(self, jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answer]:
-        tasks = [b"" if ending.lease is None else ending.lease._task for ending in endings]
+        tasks = [b"" if ending.lease is None else ending.lease.retention.task for ending in endings]
         return await jobs._complete_many(endings, _results_of(endings), self.result_ms, self.id_ms, tasks)
 
 

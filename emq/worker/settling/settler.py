@@ -85,7 +85,7 @@ class Settler:
             if (
                 outcomes.get(job.id) is not DONE
                 or job.lease.kept_id_ms > self._completer.remember_ms
-                or job.lease._remember_ms is not None
+                or job.lease.retention.result_ms is not None
                 or not job.lease.held
             ):
                 self._completer.settle(self._endings(jobs, outcomes))

@@ -11,6 +11,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, cast
 
 from ...app.job import HeldJob
+from ...app.lease import Retention
 from ...app.sync_job import SyncJob
 from ...integration import Handler, integrations
 from ...queue.dropped_calls import call_checked
@@ -49,6 +50,7 @@ class Runner:
         self.read: Callable[[Any, Any], Any] = task.arguments.read
         policy = JobPolicy(task.attempts, task.timeout_ms, task.backoff)
         self.policy: JobPolicy | None = None if policy == JobPolicy() else policy
+        self.retention = Retention(task.name.encode(), task.options.remember_ms)
         self._layers = [layer for layer in middleware if is_async(layer)]
         self._contexts = [layer for layer in middleware if not is_async(layer)]
 

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from ...app.arguments import parse_payload
 from ...app.job import HeldJob
+from ...app.lease import Retention
 from ...app.returns import RefusedResult
 from ...outbox.rows import KEPT_ID_MS
 from ...queue.dead_letter_log import task_name
@@ -114,11 +115,12 @@ class TaskWorkload(Workload):
 
     async def run(self, job: HeldJob) -> object:
         runner, values = self._read_call(job.payload)
-        name = runner.task.name
+        retention = runner.retention
         if (claim := current_claim()) is not None and claim.payload is not job.payload:
             self._require_same_options(runner, claim.payload)
-            name = task_name(claim.payload) or name  # the job's handle belongs to the task that was enqueued
-        self._prepare_lease(job, runner, name.encode())
+            if name := task_name(claim.payload):  # the job's handle belongs to the task that was enqueued
+                retention = retention._replace(task=name.encode())
+        self._prepare_lease(job, retention)
         running = [] if claim is None else [job]  # a job that a test has made has no claim
         token = current_job.set(running)
         try:
@@ -134,9 +136,8 @@ class TaskWorkload(Workload):
         return outcome
 
     async def _run_batch(self, runner: BatchRunner, jobs: Sequence[HeldJob]) -> object:
-        name = runner.task.name.encode()
         for job in jobs:
-            self._prepare_lease(job, runner, name)
+            self._prepare_lease(job, runner.retention)
         token = current_job.set(running := [*jobs])
         try:
             answer = await runner.run_batch(jobs)
@@ -152,16 +153,14 @@ class TaskWorkload(Workload):
     def _fits(self, runner: Runner, payload: bytes) -> bool:
         return self._runner_for(payload) is runner
 
-    def _prepare_lease(self, job: HeldJob, runner: Runner, name: bytes) -> None:
+    def _prepare_lease(self, job: HeldJob, retention: Retention) -> None:
         """Record what the server must keep once a job has completed."""
         if self._has_outbox is None:  # decided only now, because an app may get its outbox in its lifespan
             self._has_outbox = self.outbox() is not None
         lease = job.lease
-        lease._task = name
+        lease.retention = retention
         if self._has_outbox or job.max_attempts == 1:
             lease.kept_id_ms = max(lease.kept_id_ms, KEPT_ID_MS if self._has_outbox else MIN_KEPT_ID_MS)
-        if (remember_ms := runner.task.options.remember_ms) is not None:
-            lease._remember_ms = remember_ms
 
     def _log_refused_result(self, runner: Runner, result: RefusedResult) -> None:
         problem = f"cannot store a result of task {runner.task.name}"
