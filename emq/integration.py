@@ -41,7 +41,7 @@ class Integration:
         """Return the redirection that applies, which may be another while the library's test runner is running."""
         return redirection
 
-    # Only a worker calls these.
+    # Only a worker calls these. It calls each wrapper for many jobs, and with any positional arguments.
 
     def import_advice(self, error: Exception) -> str | None:
         """Return the cure for an error that the application raised while `emq work` imported it."""
@@ -65,11 +65,11 @@ class Integration:
         """Wrap the function that runs one job of a task, including the app's middleware."""
         return run
 
-    def wrap_blocking(self, call: Callable[[], T], *, is_test_thread: bool = False) -> Callable[[], T]:
+    def wrap_blocking(self, call: Callable[..., T], *, is_test_thread: bool = False) -> Callable[..., T]:
         """Wrap the call of a plain ``def`` task, in the thread that makes it. A test's thread is only borrowed."""
         return call
 
-    def wrap_awaitable(self, call: Callable[[], Awaitable[T]]) -> Callable[[], Awaitable[T]]:
+    def wrap_awaitable(self, call: Handler) -> Handler:
         """Wrap the call of an async task."""
         return call
 

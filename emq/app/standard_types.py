@@ -81,7 +81,10 @@ class Parameters:
                 if self.is_record:
                     raise Mismatch(f"it has a key that is not one of its fields ({', '.join(readers):.200})")
                 raise Mismatch(f"{name!r:.60} is unexpected")
-            json_types, read, _, _, _, _ = readers[name]
+            json_types, read, _, _, _, kept_types = readers[name]
+            if type(value) in kept_types:
+                values[name] = value
+                continue
             try:
                 # This runs for every argument of every job, so skip `Reader.__call__` unless the type is wrong.
                 values[name] = read(value) if type(value) in json_types else readers[name](value)

@@ -52,6 +52,7 @@ class DjangoRunner(Runner):
         task.options, task.is_async = options, inspect.iscoroutinefunction(declared.func)
         super().__init__(task, in_test_thread=in_test_thread)
         self._declared = declared
+        self.is_blocking = False  # each attempt is recorded on the server before it begins
 
     async def outcome(self, job: HeldJob, values: Any) -> Result:
         call = values["call"]
@@ -67,7 +68,7 @@ class DjangoRunner(Runner):
     async def report_death(self, queue: str, job_id: str, record: Record) -> None:
         """Send ``task_finished`` for a dead letter."""
         task = record.call.enqueued_task(self._declared, queue)
-        report = functools.partial(send_death, task, job_id, record)
+        report = self.as_blocking_task(functools.partial(send_death, task, job_id, record))
         await asyncio.ensure_future(with_own_state(self.in_thread, report))  # a task has a context of its own
 
     def invoke(self, job: HeldJob, values: Execution) -> Any:

@@ -39,16 +39,18 @@ class Flask(Integration):
     def wrap_handler(self, handler: Handler) -> Handler:
         return partial(_await_in_own_context, handler)
 
-    def wrap_blocking(self, call: Callable[[], T], *, is_test_thread: bool = False) -> Callable[[], T]:
-        return partial(_call_in_own_context, call) if _is_inherited() else call
+    def wrap_blocking(self, call: Callable[..., T], *, is_test_thread: bool = False) -> Callable[..., T]:
+        return partial(_call_in_own_context, call)
 
-    def wrap_awaitable(self, call: Callable[[], Awaitable[T]]) -> Callable[[], Awaitable[T]]:
-        return partial(_await_in_own_context, call) if _is_inherited() else call
+    def wrap_awaitable(self, call: Handler) -> Handler:
+        return lambda *args: _await_in_own_context(call, *args) if _is_inherited() else call(*args)
 
 
-def _call_in_own_context(function: Callable[[], T]) -> T:
+def _call_in_own_context(function: Callable[..., T], *args: object) -> T:
+    if not _is_inherited():  # entering the block takes as long as a short job
+        return function(*args)
     with _own_context():
-        return function()
+        return function(*args)
 
 
 async def _await_in_own_context(

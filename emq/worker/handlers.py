@@ -10,7 +10,7 @@ import traceback
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
 from types import FrameType
-from typing import Any, TypeAlias, cast
+from typing import Any, TypeAlias
 
 from ..app.job import HeldJob
 from ..errors import MalformedArgument
@@ -34,6 +34,7 @@ from ..support.signatures import accepts
 from .fates import Fate, fate_of
 from .interruptions import Interrupted, was_interrupted
 from .options import Middleware
+from .slots import is_cancelled
 
 log: logging.Logger = logging.getLogger("emq.worker")
 log.addFilter(sanitize_record)  # a handler's error often quotes its payload
@@ -200,6 +201,12 @@ def is_builtin(function: object) -> bool:
     return str(getattr(function, "__module__", "")).startswith("emq.")
 
 
+def needs_loop(middleware: object) -> bool:
+    """Return whether an async middleware may suspend. emq's own await `emq.worker.slots.on_loop` before they do."""
+    # Unlike a function's `__module__`, its globals are not copied to a wrapper by `functools.wraps`.
+    return not getattr(middleware, "__globals__", {}).get("__name__", "").startswith("emq.")
+
+
 def _call_middleware(
     middleware: Middleware, call_next: Callable[[Any], Awaitable[object]], job_or_jobs: Any
 ) -> Awaitable[object]:
@@ -296,7 +303,7 @@ def outcome_for_error(
 def _must_propagate(error: BaseException) -> bool:
     """Return whether this may be a Ctrl-C or the worker's own cancellation, rather than a failure of the handler."""
     if isinstance(error, asyncio.CancelledError):
-        return bool(cast("asyncio.Task[None]", asyncio.current_task()).cancelling())
+        return is_cancelled()
     # `asyncio.run` and `emq work` replace the default handler, so that SIGINT raises no KeyboardInterrupt.
     return (
         isinstance(error, KeyboardInterrupt)

@@ -16,14 +16,18 @@ import sys
 import threading
 import time
 import traceback
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+import types
+from collections.abc import Awaitable, Callable, Generator, Iterator, Sequence
 from concurrent.futures import Executor
 from contextvars import ContextVar, copy_context
 from functools import partial
-from typing import Any, Protocol
+from typing import Any, Protocol, TypeVar
 
 from ..results import Claim
+from .decimals import DecimalContexts, current_context
 from .threads import JobThreads
+
+T = TypeVar("T")
 
 _current_slot: ContextVar[Slot | None] = ContextVar("emq_slot", default=None)
 _slot_by_task: dict[asyncio.Task[Any], Slot] = {}
@@ -42,6 +46,8 @@ class RunningCall(Protocol):
     @property
     def part(self) -> Sequence[object]: ...
 
+    def decline(self) -> None: ...
+
 
 class Slot:
     """One unit of a worker's concurrency. It is occupied until its task and all of its threads have finished.
@@ -51,9 +57,20 @@ class Slot:
         resumed_at: the latest time at which the slot's task is known to have yielded to the event loop, in seconds of
             ``time.monotonic()``.
         call: the slot's latest call.
+        is_driven: whether the coroutine of that call is running in the slot's thread; see `emq.worker.running.driver`.
     """
 
-    __slots__ = ("after_threads", "call", "on_start", "open", "pool", "resumed_at", "task", "threads")
+    __slots__ = (
+        "after_threads",
+        "call",
+        "is_driven",
+        "on_start",
+        "open",
+        "pool",
+        "resumed_at",
+        "task",
+        "threads",
+    )
 
     task: asyncio.Task[None]
     call: RunningCall
@@ -62,6 +79,7 @@ class Slot:
     def __init__(self, pool: SlotPool) -> None:
         self.pool: SlotPool = pool
         self.open: bool = True
+        self.is_driven: bool = False
         self.threads: int = 0
         self.after_threads: tuple[Callable[[], None], ...] = ()
         self.resumed_at: float = 0.0
@@ -139,9 +157,44 @@ def start_with(first_checkpoint: Awaitable[bool]) -> Awaitable[object]:
     return first_checkpoint if slot is None else slot.on_start(slot, first_checkpoint)
 
 
+async def run_blocking(function: Callable[..., T], *args: Any) -> T:
+    """Return the result of a blocking function, which runs in the job's thread and in a copy of its context."""
+    slot = _current_slot.get()
+    if slot is None or not _is_driving(slot):
+        return await asyncio.get_running_loop().run_in_executor(None, copy_context().run, function, *args)
+    try:
+        return copy_context().run(function, *args)
+    except BaseException:
+        # A signal may have caused the failure, and only the loop is certain to have noticed that signal by now.
+        if not slot.task.cancelling():
+            await on_loop()
+        raise
+    finally:
+        if slot.task.cancelling():
+            raise asyncio.CancelledError
+
+
+@types.coroutine
+def on_loop() -> Generator[None, None, None]:
+    """Move the rest of the job to the event loop, if it is in a thread. Await this before anything suspends."""
+    if (slot := _current_slot.get()) is not None and _is_driving(slot):
+        yield
+
+
+def is_cancelled() -> bool:
+    """Return whether the worker has cancelled the job that the caller belongs to."""
+    slot = _current_slot.get()
+    return slot is not None and bool(slot.task.cancelling())
+
+
+def _is_driving(slot: Slot) -> bool:
+    """Return whether the calling thread is the one that steps the slot's coroutine."""
+    return slot.is_driven and _slot_by_thread_id.get(threading.get_ident()) is slot
+
+
 def after_threads(callback: Callable[[], None]) -> None:
     """Call ``callback`` once no thread is running a blocking call of the current job, which may be at once."""
-    if (slot := _current_slot.get()) is not None and slot.threads:
+    if (slot := _current_slot.get()) is not None and slot.threads > _is_driving(slot):
         slot.after_threads = (*slot.after_threads, callback)
     else:
         callback()
@@ -164,13 +217,13 @@ class SlotPool:
         on_free: called when a slot becomes free.
 
     Attributes:
-        decimal_context: the decimal context as the worker's startup left it. Each handler call gets a copy.
+        decimals: isolates the decimal context of each handler call.
     """
 
     def __init__(self, queue: str, size: int, on_free: Callable[[], None]) -> None:
         self.queue = queue
         self.size = size
-        self.decimal_context: decimal.Context = decimal.Context()
+        self.decimals = DecimalContexts()
         self._on_free = on_free
         self._occupied_slots: set[Slot] = set()
         self._threads = JobThreads(size)
@@ -179,6 +232,11 @@ class SlotPool:
     def free(self) -> int:
         """The number of free slots."""
         return self.size - len(self._occupied_slots)
+
+    @property
+    def has_waiting_work(self) -> bool:
+        """Whether a slot is waiting for a thread to wake up. Thread-safe."""
+        return self._threads.has_waiting_work
 
     def take(self) -> Slot:
         """Occupy a slot."""
@@ -194,7 +252,7 @@ class SlotPool:
 
     def submit(self, slot: Slot, function: Callable[..., Any], *args: Any) -> asyncio.Future[Any]:
         """Run a function in a thread. ``slot`` stays occupied at least until the function has ended."""
-        call = partial(_run_in_slot, slot, decimal.getcontext(), function, *args)
+        call = partial(_run_in_slot, slot, current_context(), function, *args)
         future = self._threads.submit(call, partial(self._on_thread_done, slot), is_extra=slot.threads > 0)
         slot.threads += 1
         return future
@@ -205,8 +263,7 @@ class SlotPool:
 
         Enter the block after the lifespan has started. Exiting it does not wait for the threads.
         """
-        # `getcontext` creates a context if there is none, which the caller's later tasks would then share.
-        self.decimal_context = copy_context().run(decimal.getcontext).copy()
+        self.decimals.record()
         try:
             with _ExecutorRouter.installed(asyncio.get_running_loop()):
                 yield

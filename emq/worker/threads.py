@@ -7,9 +7,6 @@ at once.
 A slow call must not delay the others. Before a thread starts a call, it therefore wakes another thread if any calls are
 waiting or any results have not been collected. That second thread runs the waiting calls, and wakes the loop to collect
 the results.
-
-Only a task's function runs in a thread. Threads that took whole jobs might be faster for empty tasks, but async
-middleware and start marks need the event loop, so there would be two ways to run a job.
 """
 
 from __future__ import annotations
@@ -42,6 +39,11 @@ class JobThreads:
         self._is_thread_coming = False
         self._is_loop_coming = False
         self._loop: asyncio.AbstractEventLoop
+
+    @property
+    def has_waiting_work(self) -> bool:
+        """Whether a call is waiting for a thread."""
+        return bool(self._waiting)
 
     def submit(
         self, function: Callable[[], object], on_end: Callable[[], object], *, is_extra: bool

@@ -224,8 +224,7 @@ class Worker:
     def stop_claiming(self) -> None:
         """Shut down like :meth:`stop`, but let the running jobs finish however long they take."""
         self._retries.stopping.set()
-        self._dispatcher.release_waiting()
-        self._dispatcher.changed.set()
+        self._dispatcher.stop_starting()
         self._upkeep.interrupt()
 
     async def stopped(self) -> None:
@@ -320,6 +319,7 @@ class Worker:
             options,
             self._records,
             policies,
+            may_drive=not any(map(handlers.needs_loop, middleware)),
         )
 
     # `emq.testing` overrides the next three methods.

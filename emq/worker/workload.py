@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from itertools import repeat
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
@@ -95,6 +96,10 @@ class Workload:
     def policy_for(self, payload: bytes) -> JobPolicy | None:
         """Return the options of the task that a payload names, if it has any."""
         return None
+
+    def are_blocking(self, claims: Sequence[Claim]) -> Iterable[bool]:
+        """Return for each job whether `run` needs no event loop for it, so that a thread can step that coroutine."""
+        return repeat(False)
 
     def refusal_for(self, claim: Claim) -> Unrunnable | None:
         """Return why `run` would refuse a job, if that can be told in advance."""

@@ -84,8 +84,7 @@ def age_calls(worker: Worker, seconds: float) -> None:
     """Make the running handler calls older, and time out those that have then run for too long."""
     for call in worker._dispatcher.running:
         call.started_at -= seconds
-        if call.timeout_s < math.inf and call.override is None:
-            worker._dispatcher._time_out(call.slot)
+    worker._dispatcher._timeouts.check()
 
 
 def make_late(worker: Worker) -> None:

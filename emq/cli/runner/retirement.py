@@ -5,12 +5,13 @@ from __future__ import annotations
 import asyncio
 import logging
 import math
+import threading
 import time
 from collections.abc import Awaitable, Callable
 from typing import Any
 
 from ...app.job import HeldJob
-from ...worker.slots import current_call
+from ...worker.slots import current_call, on_loop
 from .config import Config
 from .group import WorkerGroup
 
@@ -35,6 +36,7 @@ class Retirement:
         self._report = report
         self._stop = stop
         self._started_jobs = 0
+        self._lock = threading.Lock()
         self._is_stuck = False
         self._has_begun = asyncio.Event()
 
@@ -44,17 +46,30 @@ class Retirement:
         return self._has_begun.is_set()
 
     async def count_jobs(self, given: Any, call_next: Callable[[Any], Awaitable[Any]]) -> Any:
-        """A middleware that retires the process when its last allowed job starts."""
-        if not ((call := current_call()) and call.part):  # the jobs of a part were counted with their batch
-            self._started_jobs += 1 if isinstance(given, HeldJob) else len(given)
-        if self._started_jobs >= (self._config.max_jobs or 0) and not self.has_begun:
+        """A middleware that retires the process when its last allowed job starts. It may run in a job's thread."""
+        call = current_call()
+        if call is None or call.part:  # the jobs of a part were counted with their batch
+            return await call_next(given)
+        count = 1 if isinstance(given, HeldJob) else len(given)
+        with self._lock:
+            earlier = self._started_jobs
+            self._started_jobs = started = earlier + count
+        if earlier >= (max_jobs := self._config.max_jobs or 0):
+            call.decline()  # a thread has taken it before the workers could stop
+            return None
+        if started >= max_jobs:
+            await on_loop()
+            self._retire_after(started)
+        return await call_next(given)
+
+    def _retire_after(self, started_jobs: int) -> None:
+        if not self.has_begun:
             log.info(
                 "this process has started %d jobs, and is replaced once they have finished",
-                self._started_jobs,
+                started_jobs,
                 extra={"event_key": "emq.work.max_jobs"},
             )
             self._begin()
-        return await call_next(given)
 
     def on_stuck(self) -> None:
         """Retire a process that has a stuck handler."""

@@ -6,7 +6,7 @@ The backend for Django's Tasks framework is in `emq.django`.
 from __future__ import annotations
 
 import sys
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from functools import partial
 from typing import Any, TypeVar
 
@@ -41,7 +41,7 @@ class Django(Integration):
 
         return partial(with_own_state, run)
 
-    def wrap_blocking(self, call: Callable[[], T], *, is_test_thread: bool = False) -> Callable[[], T]:
+    def wrap_blocking(self, call: Callable[..., T], *, is_test_thread: bool = False) -> Callable[..., T]:
         from .connections import call_with_fresh_connections
         from .state import call_with_revealed_state
 
@@ -49,7 +49,7 @@ class Django(Integration):
             call_with_revealed_state, call if is_test_thread else partial(call_with_fresh_connections, call)
         )
 
-    def wrap_awaitable(self, call: Callable[[], Awaitable[T]]) -> Callable[[], Awaitable[T]]:
+    def wrap_awaitable(self, call: Handler) -> Handler:
         from .connections import with_fresh_connections
 
-        return lambda: with_fresh_connections(call())
+        return lambda *args: with_fresh_connections(call(*args))

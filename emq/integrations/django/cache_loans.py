@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import copy
 import functools
+import threading
 import time
 from concurrent.futures import Future
 from contextvars import Context, ContextVar, Token
@@ -112,20 +113,33 @@ class _Pool:
         self.others: list[CacheLoan] = []
         self.first.append(CacheLoan(self, self.first))
 
+    @property
+    def is_current(self) -> bool:
+        """Whether the setting still has this pool's value. A test may override it."""
+        return self.settings is self.caches.settings
+
 
 _pool: _Pool | None = None
+_creating = threading.Lock()
 
 
 def lend_caches(changes: list[Token[Any]]) -> CacheLoan | None:
     """Put a backend for each cache into the current context. Return None if no cache has connections."""
-    global _pool
-    if _pool is None or _pool.settings is not _pool.caches.settings:  # a test may override them
-        _pool = _Pool()
-    if not _pool.views:
+    pool = _pool if _pool is not None and _pool.is_current else _create_pool()
+    if not pool.views:
         return None
     try:
-        loan = (_pool.first or _pool.others).pop()
+        loan = (pool.first or pool.others).pop()
     except IndexError:
-        loan = CacheLoan(_pool, _pool.others)
+        loan = CacheLoan(pool, pool.others)
     loan.enter(changes)
     return loan
+
+
+def _create_pool() -> _Pool:
+    """Jobs start in several threads. If each created a pool, each would be lent the backends from startup."""
+    global _pool
+    with _creating:
+        if _pool is None or not _pool.is_current:
+            _pool = _Pool()
+        return _pool

@@ -17,7 +17,7 @@ from typing import Any, TypeVar
 
 from .pools import adapt_pools
 from .settings import django_settings
-from .state import wait_for_sync_thread
+from .state import reveal_state, wait_for_sync_thread
 
 T = TypeVar("T")
 
@@ -52,12 +52,12 @@ def fresh_connections() -> Iterator[None]:
                     _release(connection)
 
 
-def call_with_fresh_connections(function: Callable[[], T]) -> T:
+def call_with_fresh_connections(function: Callable[..., T], *args: object) -> T:
     """Call a plain ``def`` task in a `fresh_connections` block."""
-    if "django.db" not in sys.modules:
-        return function()
+    if not _is_configured():
+        return function(*args)
     with fresh_connections():
-        return function()
+        return function(*args)
 
 
 def with_fresh_connections(call: Awaitable[T]) -> Awaitable[T]:
@@ -120,6 +120,7 @@ def _discard_on_error(connection: Any) -> Iterator[None]:
 async def _run_in_own_context(call: Awaitable[T]) -> T:
     from asgiref.sync import ThreadSensitiveContext, sync_to_async
 
+    reveal_state()  # the job began in a thread if a plain function has returned this call
     _watch_connections()
     _adapt_pools()
     opened: list[Any] = []

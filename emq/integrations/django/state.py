@@ -65,10 +65,10 @@ def wait_for_sync_thread() -> None:
         loan.last_call = executor.submit(int)  # the executor has one thread, so this ends after the others
 
 
-def call_with_revealed_state(function: Callable[[], T]) -> T:
+def call_with_revealed_state(function: Callable[..., T], *args: object) -> T:
     """Call a function in another thread than the one in which its job began."""
     reveal_state()
-    return function()
+    return function(*args)
 
 
 def _take_state(changes: list[Token[Any]]) -> CacheLoan | None:

@@ -11,7 +11,7 @@ from typing import Any
 from ...app.job import HeldJob
 from ...errors import LeaseLost
 from ...queue.dead_letter_log import task_name
-from ...results import Again
+from ...results import DONE, Again
 from ...worker.fates import Fate, ItemFailed, fate_of
 from ...worker.interruptions import was_interrupted
 from ...worker.slots import current_call
@@ -30,15 +30,9 @@ async def report_errors(given: Any, call_next: Callable[[Any], Awaitable[object]
     if not sentry_sdk.get_client().is_active():
         return await call_next(given)
     jobs = [given] if isinstance(given, HeldJob) else given
-    first = jobs[0]
     with sentry_sdk.isolation_scope() as scope:
         scope.clear_breadcrumbs()
-        scope.add_event_processor(_once_per_exception())
-        scope.set_tag("emq.queue", first.queue)
-        scope.set_context("emq", {"job": first.id, "attempt": first.attempt, "batch_size": len(jobs)})
-        if name := task_name(first.payload, strict=True):
-            scope.set_tag("emq.task", name)
-            sentry_sdk.get_current_scope().set_transaction_name(name, source="task")
+        scope.add_event_processor(_JobEvents(jobs))
         try:
             answer = await call_next(given)
         except LeaseLost:
@@ -48,7 +42,7 @@ async def report_errors(given: Any, call_next: Callable[[Any], Awaitable[object]
             if not (will_split or any(was_interrupted(job, error) for job in jobs)):
                 _capture_if_final(error, jobs)
             raise
-        for job in jobs:
+        for job in jobs if answer is not DONE else ():
             if isinstance(
                 outcome := answer.get(job.id) if isinstance(answer, Mapping) else answer, ItemFailed
             ):
@@ -65,22 +59,31 @@ def _capture_if_final(error: BaseException, jobs: Sequence[HeldJob]) -> None:
         _reported_ids.extend(dying_ids)
 
 
-def _once_per_exception() -> Callable[[Any, Any], Any]:
-    """Return an event processor that drops an exception's second event, as when Django has already logged it.
+class _JobEvents:
+    """An event processor that describes a call's jobs. Setting that on the scope would cost every job, not only events.
 
-    sentry-sdk 2 does this too, but not if the events come from different threads.
+    It also drops an exception's second event, as when Django has already logged it. sentry-sdk 2 does this too, but
+    not if the events come from different threads.
     """
-    latest: BaseException | None = None
 
-    def process(event: Any, hint: Any) -> Any:
-        nonlocal latest
+    def __init__(self, jobs: Sequence[HeldJob]) -> None:
+        self._jobs = jobs
+        self._latest: BaseException | None = None
+
+    def __call__(self, event: Any, hint: Any) -> Any:
         error = (hint.get("exc_info") or (None, None))[1]
-        if error is not None and error is latest:
+        if error is not None and error is self._latest:
             return None
-        latest = error or latest
+        self._latest = error or self._latest
+        first, tags = self._jobs[0], event.setdefault("tags", {})
+        tags.setdefault("emq.queue", first.queue)
+        details = {"job": first.id, "attempt": first.attempt, "batch_size": len(self._jobs)}
+        event.setdefault("contexts", {}).setdefault("emq", details)
+        if name := task_name(first.payload, strict=True):
+            tags.setdefault("emq.task", name)
+            if "transaction" not in event:
+                event["transaction"], event["transaction_info"] = name, {"source": "task"}
         return event
-
-    return process
 
 
 @functools.cache

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import math
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from itertools import groupby, repeat
 
@@ -26,7 +26,9 @@ class Call:
     # This is the claim of the call's first job.
     claim: Claim
     start_by: float
-    cancel: Callable[[Slot], None]
+    cancel: Callable[[Call], None]
+    # If this is true, the call needs no event loop, so a thread may drive it.
+    is_blocking: bool
     # The dispatcher empties this sequence when the call ends or is released.
     jobs: Sequence[HeldJob] = ()
     slot: Slot | None = None
@@ -41,6 +43,7 @@ class Call:
     is_trial: bool = False
     # If this is true, an exception is not the outcome of several jobs: the handler gets them again in parts.
     may_split: bool = False
+    # This is set once the call has been cancelled, and limits the time for its cleanup.
     timer: asyncio.TimerHandle | None = None
     # If this is set, it replaces the handler's own outcome, for example after a timeout.
     override: Again | Postponed | Release | None = None
@@ -52,7 +55,7 @@ class Call:
     @property
     def is_cancelled(self) -> bool:
         """Whether the worker has cancelled the running handler, or has stopped waiting for it."""
-        return self.slot is None or self.override is not None or bool(self.slot.task.cancelling())
+        return (slot := self.slot) is None or self.override is not None or bool(slot.task.cancelling())
 
     @property
     def time_left_s(self) -> float:
@@ -68,15 +71,13 @@ class Call:
         """Note that the handler is about to get some of the call's jobs again. It has the whole timeout for them."""
         self.part, self.part_at, self.blocked_s = jobs, now(), time.monotonic() - self.started_at
 
-    def set_timer(self, seconds: float, callback: Callable[[Slot], None], slot: Slot) -> None:
-        """Replace the call's timer."""
-        self.cancel_timer()
-        self.timer = asyncio.get_running_loop().call_later(seconds, callback, slot)
+    def require_mark(self) -> None:
+        """Let the call run only once the server has marked its jobs as started, which needs the event loop."""
+        self.needs_mark, self.is_blocking = True, False
 
-    def cancel_timer(self) -> None:
-        """Cancel the call's timer, if it has one."""
-        if self.timer is not None:
-            self.timer.cancel()
+    def decline(self) -> None:
+        """Return the jobs to the queue as unstarted when the call ends. A middleware must then not call the handler."""
+        self.override = Release.UNSTARTED
 
     def on_lease_lost(self, lease: Lease) -> None:
         """Count a lost lease, and cancel the handler once the leases of all the jobs that it has are lost."""
@@ -87,7 +88,7 @@ class Call:
         if not any(job.lease.held for job in jobs):
             if self.part:  # the batch's other jobs return to the queue, without using up an attempt
                 self.override = Postponed(0)
-            self.cancel(self.slot)
+            self.cancel(self)
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,13 +96,15 @@ class CallBuilder:
     """Groups claimed jobs into calls of at most ``size`` jobs, and starts extending their leases.
 
     Attributes:
+        are_blocking: see `Workload.are_blocking`.
         fits_batch: in the queue of a batch task, returns whether a payload is a call of that task.
     """
 
     size: int
     keeper: LeaseKeeper
     records: JobRecords
-    cancel: Callable[[Slot], None]
+    cancel: Callable[[Call], None]
+    are_blocking: Callable[[Sequence[Claim]], Iterable[bool]]
     fits_batch: Callable[[bytes], bool] | None = None
 
     def needs_own_call(self, job: Claim | HeldJob, limit: int) -> bool:
@@ -126,7 +129,8 @@ class CallBuilder:
         self, admitted: Sequence[Admitted], size: int, leased_at: float, start_by: float
     ) -> list[Call]:
         claims, limits, timeouts = zip(*admitted, strict=True)
-        calls = list(map(Call, claims[::size], repeat(start_by), repeat(self.cancel)))
+        firsts = claims[::size]
+        calls = list(map(Call, firsts, repeat(start_by), repeat(self.cancel), self.are_blocking(firsts)))
         held = [
             (claim.id, claim.token, calls[index // size].on_lease_lost) for index, claim in enumerate(claims)
         ]
@@ -136,7 +140,8 @@ class CallBuilder:
             call.jobs = jobs[index : index + size]
             if has_options:
                 call.timeout_s = max(timeouts[index : index + size])
-                call.needs_mark = 1 in limits[index : index + size]
+                if 1 in limits[index : index + size]:
+                    call.require_mark()
         return calls
 
 

@@ -79,7 +79,8 @@ def begin_trial(call: Call, *, is_alone: bool) -> bool:
         if _process.has_trial:
             return False
         _process.trial, _process.began_at, _process.is_alone = call, time.monotonic(), is_alone
-        call.is_trial = call.needs_mark = True
+        call.is_trial = True
+        call.require_mark()
         return True
 
 

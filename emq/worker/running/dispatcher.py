@@ -7,15 +7,15 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import decimal
 import logging
 import math
 import time
 from collections import deque
-from collections.abc import Awaitable, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from contextvars import Context, copy_context
 from functools import partial
-from typing import cast
+from operator import is_
+from typing import Any, cast
 
 from ...app.job import HeldJob, JobRecords
 from ...results import Again, Claim, Later
@@ -33,10 +33,13 @@ from ..policy import Admitted, Policies
 from ..settling.completer import Completer
 from ..settling.endings import Ending, Postponed, Release
 from ..settling.settler import Overdue, Settler
-from ..slots import Slot, SlotPool
+from ..slots import Slot, SlotPool, on_loop
+from ..workload import Workload
+from .driver import Driver
 from .health import has_stuck_handler
 from .splitting import Split
 from .tally import Tally
+from .timeouts import Timeouts
 
 CANCEL_TIMEOUT_S = 1.0
 """How long a cancelled handler has to clean up."""
@@ -52,10 +55,11 @@ SLOW_CLAIM_S = 0.8
 excess is deducted from that time, because the job may have been cancelled while the reply was delayed.
 """
 
-_OWN_VARIABLE_COUNT = 1 + decimal.HAVE_CONTEXTVAR
-"""The worker sets these context variables for every handler call: the current slot and the decimal context. If a call
-ends with no others, it has left nothing behind for the next call.
-"""
+BRIEF_CALL_S = 0.0002
+"""One thread finishes blocking calls that are shorter than this sooner than several, which would take turns."""
+
+SLOW_CALL_S = 0.001
+"""If such a call takes this long after all, the waiting calls get the other slots."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -76,6 +80,9 @@ class Dispatcher:
     A held-back call is *running* once the server has marked its jobs as started. Any other call runs as soon as it has
     a slot.
 
+    A `Driver` runs blocking calls in their slot's thread, which also ends them and takes the next. The event loop
+    must recall that driver before it cancels a call.
+
     Args:
         work: runs the handler and returns an outcome for each job, or raises `BatchFailed`.
         jobs_per_call: the most jobs in one call.
@@ -86,6 +93,7 @@ class Dispatcher:
         options: the worker's options.
         records: stores what handlers report about their jobs, such as progress and checkpoints.
         policies: resolves the options of each job.
+        may_drive: whether ``work`` needs the event loop only where the workload does.
 
     Attributes:
         claimed: the number of jobs that were dispatched.
@@ -103,6 +111,7 @@ class Dispatcher:
         options: WorkerOptions,
         records: JobRecords,
         policies: Policies,
+        may_drive: bool = False,
     ) -> None:
         self._work = work
         self._jobs_per_call = jobs_per_call
@@ -113,16 +122,21 @@ class Dispatcher:
         self._policies = policies
         batching = policies.workload.batching(records.queue)
         fits_batch = batching.fits if batching else None
-        self._calls = CallBuilder(jobs_per_call, keeper, records, self._cancel, fits_batch)
-        # The loop guard's thread also removes calls from these two collections. Whichever thread removes a call is
+        are_blocking = (policies.workload if may_drive else Workload()).are_blocking
+        self._calls = CallBuilder(jobs_per_call, keeper, records, self._cancel, are_blocking, fits_batch)
+        # Other threads also remove calls from these two collections. Whichever thread removes a call is
         # responsible for it, so no call is both started and released.
         self._waiting_calls: deque[Call] = deque()
         self._held_back_calls: set[Call] = set()
         self._call_by_slot: dict[Slot, Call] = {}
         self._starting_slots: set[Slot] = set()
+        self._drivers: dict[Slot, Driver] = {}
+        self._timeouts = Timeouts(lambda: self.running, lambda: self.is_idle, self._time_out)
         self._context = copy_context()
         self._allowed_wait_s = MAX_WAIT_S
         self._waiting_timer: asyncio.TimerHandle | None = None
+        self._refill_timer: asyncio.TimerHandle | None = None
+        self._are_all_blocking = False
         self._released_at = -math.inf
         # Last attempts take one call each, so a slow batch handler cannot start a whole batch of them in time. Once
         # some were released, the worker claims one job for each free call, until it gets a job that can share a call.
@@ -170,7 +184,7 @@ class Dispatcher:
         It includes the jobs that cannot be settled yet, because their handler is still running after a timeout or
         cancellation.
         """
-        calls = (*self.running, *self._waiting_calls)
+        calls = (*self._waiting_calls.copy(), *self.running)
         return sum(len(call.jobs) for call in calls) + len(self.settler.withheld)
 
     @property
@@ -188,8 +202,9 @@ class Dispatcher:
         return sum(self._policies.must_finish(job) for call in self.running for job in call.jobs)
 
     def count_unfinished(self) -> int:
-        """Return the number of jobs that are held or unsettled."""
-        return self.held + len(self._completer)
+        """Return the number of jobs that are held or unsettled. It may be too high while threads drive calls."""
+        # A thread may be moving a call, which is then in no collection. Its driver is counted in its place.
+        return len(self._drivers) + self.held + len(self._completer)
 
     def dispatch(self, claims: Sequence[Claim], leased_at: float, *, start: bool = True) -> None:
         """Track the leases of claimed jobs, and queue the jobs for the handler.
@@ -219,30 +234,36 @@ class Dispatcher:
 
     def release_waiting(self) -> None:
         """Release every job that is waiting or held back. Thread-safe."""
-        jobs: list[HeldJob] = []
-        for take in (self._held_back_calls.pop, self._waiting_calls.popleft):
-            with contextlib.suppress(LookupError):
-                while True:
-                    call = take()
-                    jobs += call.jobs
-                    call.jobs = ()
+        # Threads may be starting the first waiting calls, so take them from the end. No job then overtakes another.
+        calls = [*_take_all(self._held_back_calls.pop), *reversed(_take_all(self._waiting_calls.pop))]
+        jobs = [job for call in calls for job in call.jobs]
+        for call in calls:
+            call.jobs = ()
         if jobs:
             self._released_at = time.monotonic()
             self._claims_singly = self._calls.needs_own_call(jobs[0], jobs[0].max_attempts)
             self.prefetch.record_wait(MAX_WAIT_S)
             self.settler.release(jobs, Release.UNSTARTED)
 
+    def stop_starting(self) -> None:
+        """Start no further call, and release the jobs that have not started."""
+        for driver in self._drivers.values():
+            driver.recall()
+        self.release_waiting()
+        self.changed.set()
+
     def release_late(self) -> None:
         """Call :meth:`release_waiting` if a job should have started by now. Thread-safe.
 
         The loop guard calls this from its own thread while the event loop is blocked.
         """
-        if any(time.monotonic() >= call.start_by for call in (*self._held_back_calls, *self._waiting_calls)):
+        calls = (*self._held_back_calls.copy(), *self._waiting_calls.copy())
+        if any(time.monotonic() >= call.start_by for call in calls):
             self.release_waiting()
 
     async def idle(self) -> None:
         """Wait until the worker holds no job."""
-        while self._call_by_slot or self.held:
+        while self._call_by_slot or self._drivers or self.held:
             self.changed.clear()
             await self.changed.wait()
 
@@ -251,11 +272,13 @@ class Dispatcher:
 
         A job whose handler had already timed out is settled as a failed attempt. The other jobs are released.
         """
-        self.release_waiting()
+        self.stop_starting()
+        self._timeouts.stop()
         for call in self.running:
-            call.cancel_timer()
+            if call.timer is not None:
+                call.timer.cancel()
             call.override = call.override or Release.INTERRUPTED
-        tasks = [slot.task for slot in (*self._call_by_slot, *self._starting_slots)]
+        tasks = {slot.task for slot in (*self._call_by_slot, *self._drivers, *self._starting_slots)}
         for task in tasks:
             task.cancel()
         try:
@@ -281,7 +304,10 @@ class Dispatcher:
 
     def _enqueue(self, calls: Sequence[Call]) -> None:
         self._context = copy_context()
+        self.slots.decimals.look()
+        self._are_all_blocking = all(call.is_blocking for call in calls)
         self._waiting_calls += calls
+        self._timeouts.expect(min([call.timeout_s for call in calls]))
         if self.slots.free:
             # A slot is free, so only a lagging event loop can keep these calls from starting. If the loop always lagged
             # by more than MAX_WAIT_S, every claimed job would be released before it started. So let the jobs of the
@@ -304,12 +330,28 @@ class Dispatcher:
                 self._waiting_timer = asyncio.get_running_loop().call_later(wait_s, self._watch_waiting)
 
     def _fill_slots(self) -> None:
-        for _ in range(min(self.slots.free, len(self._waiting_calls) - len(self._starting_slots))):
+        count = min(self.slots.free, len(self._waiting_calls) - len(self._starting_slots))
+        if count > 1 and self._one_thread_keeps_up():
+            count = 0 if self._drivers or self._starting_slots else 1
+            if self._refill_timer is None:
+                self._refill_timer = asyncio.get_running_loop().call_later(SLOW_CALL_S, self._refill_slots)
+        for _ in range(count):
             slot = self.slots.take()
             slot.on_start = self._start_with
             self._starting_slots.add(slot)
             slot.task = start_task(self._run(slot), context=self._context.copy())
             slot.task.add_done_callback(partial(self._on_task_done, slot))
+
+    def _refill_slots(self) -> None:
+        self._refill_timer = None
+        self._fill_slots()
+
+    def _one_thread_keeps_up(self) -> bool:
+        """Return whether the waiting calls are probably brief and blocking, and no running call has proved slow."""
+        if not self._are_all_blocking or self.prefetch.call_duration_s > BRIEF_CALL_S:
+            return False
+        cutoff = time.monotonic() - SLOW_CALL_S
+        return all(call.started_at > cutoff for call in self.running)
 
     # In a slot
 
@@ -321,28 +363,30 @@ class Dispatcher:
         """
         self._starting_slots.discard(slot)
         slot.enter()
-        workload = self._policies.workload
         while (call := self._start_next(slot)) is not None:
-            # A decimal context is changed in place, so a copy of the context variables does not isolate it.
-            decimal.setcontext(self.slots.decimal_context.copy())
+            slot.task.set_name(f"emq-{call.claim.id}")
+            self.slots.decimals.renew()
             context = copy_context()
-            must_wait = (call.needs_mark and (call.is_trial or not workload.marks_start)) or workload.turn
-            self._end_call(slot, await (self._wait_and_call if must_wait else self._call)(slot, call))
+            self._end_call(slot, await (self._drive if call.is_blocking else self._begin)(slot, call))
             if (
                 slot.task.cancelling()
                 or slot.threads
                 or not slot.open
                 or time.monotonic() > slot.resumed_at + YIELD_AFTER_S
-                or (len(left := copy_context()) > _OWN_VARIABLE_COUNT and not _same_context(left, context))
             ):
                 return
+            if not _same_context(copy_context(), context):
+                self.slots.decimals.look()  # otherwise every call that uses decimals would end its task
+                return
 
-    def _start_next(self, slot: Slot) -> Call | None:
-        """Give the slot to the next waiting call and return it, or return ``None`` if there is none to start.
+    def _start_next(self, slot: Slot, only_blocking: bool = False) -> Call | None:
+        """Give the slot to the next waiting call and return it, or ``None`` if there is none to start. Thread-safe.
 
         If the call has waited too long, as when an earlier handler blocked the loop, release all waiting jobs instead.
         """
         try:
+            if only_blocking and not self._waiting_calls[0].is_blocking:
+                return None
             call = self._waiting_calls.popleft()
         except IndexError:
             return None
@@ -352,22 +396,54 @@ class Dispatcher:
             self.release_waiting()
             return None
         call.slot, slot.call, self._call_by_slot[slot] = slot, call, call
-        slot.task.set_name(f"emq-{call.claim.id}")
         return call
+
+    async def _drive(self, slot: Slot, call: Call) -> Outcomes:
+        driver = self._drivers[slot] = Driver(slot, self._begin, self._advance)
+        try:
+            return await driver.run(call)
+        finally:
+            driver.recall()  # someone else may have cancelled this task, as `asyncio.run` does when it ends
+            del self._drivers[slot]
+
+    def _advance(self, slot: Slot, outcomes: Outcomes) -> Call | None:
+        """In a slot's thread, end the slot's call. Start and return the next one, if this thread should run it."""
+        self._settle(self._call_by_slot.pop(slot), outcomes)
+        if self.slots.has_waiting_work:  # those calls are earlier in the queue
+            return None
+        return self._start_next(slot, only_blocking=True)
+
+    def _begin(self, slot: Slot, call: Call) -> Coroutine[Any, Any, Outcomes]:
+        """Return the coroutine of a call, for the slot's task or its thread to step."""
+        if call.is_blocking:
+            return self._call(slot, call)
+        if slot.is_driven:  # another thread has taken the blocking call that this one saw
+            return self._begin_on_loop(slot, call)
+        workload = self._policies.workload
+        if call.is_trial or workload.turn or (call.needs_mark and not workload.marks_start):
+            return self._wait_and_call(slot, call)
+        return self._call(slot, call)
+
+    async def _begin_on_loop(self, slot: Slot, call: Call) -> Outcomes:
+        await on_loop()
+        return await self._begin(slot, call)
 
     async def _wait_and_call(self, slot: Slot, call: Call) -> Outcomes:
         """Hold a call back until it may start, then call the handler.
 
         If the call is the trial of a suspect, it first waits until the isolator has prepared the trial. If the workers
         in this process run only one job at a time between them, it then waits for its turn. Finally, it waits until the
-        server has marked its jobs as started.
+        server has marked its jobs as started, unless the handler will do that itself.
         """
         self._hold_back(call)
         if call.is_trial and (postponement := await self._isolator.prepare(call)):
             self._let_go(call, postponement)
             return {}
-        async with self._policies.workload.turn or contextlib.nullcontext():
-            return await self._call(slot, call) if await self._mark_started(call) else {}
+        workload = self._policies.workload
+        async with workload.turn or contextlib.nullcontext():
+            marks_itself = workload.marks_start and not call.is_trial
+            may_start = self._let_go(call, None) if marks_itself else await self._mark_started(call)
+            return await self._call(slot, call) if may_start else {}
 
     def _hold_back(self, call: Call) -> None:
         call.override = Release.UNSTARTED
@@ -399,8 +475,6 @@ class Dispatcher:
             call.may_split = len(jobs) > 1 and not any(
                 map(self._policies.is_at_most_once, {job.max_attempts for job in jobs})
             )
-        if call.timeout_s < math.inf:
-            call.set_timer(call.timeout_s, self._time_out, slot)
         try:
             try:
                 return await self._work(jobs) if jobs else {}
@@ -419,7 +493,7 @@ class Dispatcher:
         """Call the handler with a part of a batch, without the context variables that an earlier call has set."""
         context = self._context.copy()
         context.run(slot.enter)
-        context.run(decimal.setcontext, self.slots.decimal_context.copy())
+        context.run(self.slots.decimals.renew)
         return in_context(context, self._work_on_part(jobs))
 
     async def _work_on_part(self, jobs: Sequence[HeldJob]) -> Outcomes:
@@ -436,7 +510,6 @@ class Dispatcher:
         if call is None or call.override or not call.needs_mark:
             await first_checkpoint
             return
-        call.cancel_timer()
         call.override = Release.UNSTARTED
         try:
             if not await first_checkpoint:
@@ -445,8 +518,6 @@ class Dispatcher:
             call.override = None
             raise
         call.override, call.blocked_s = None, time.monotonic() - call.started_at
-        if call.timeout_s < math.inf:
-            call.set_timer(call.timeout_s, self._time_out, slot)
 
     async def _mark_running(self, call: Call) -> None:
         """Record on the server that a job has started, from within the job's running handler.
@@ -468,27 +539,32 @@ class Dispatcher:
         self.tally.add(jobs, outcomes, ended_at, max(0.0, ended_at - call.started_at - call.blocked_s))
         self.settler.settle(jobs, outcomes)
 
-    def _time_out(self, slot: Slot) -> None:
-        call = self._call_by_slot[slot]
-        if (remaining_s := call.time_left_s) > 0:
-            call.set_timer(remaining_s, self._time_out, slot)
-        elif not slot.task.done():
-            reason = f"the handler took longer than {call.timeout_s * 1000:.0f} ms"
-            stack = format_task_stack(slot.task) + slot.format_thread_stacks()
-            log.warning(
-                "%s for %s, and is cancelled. It waited here:\n%s",
-                reason,
-                describe_jobs(call.jobs),
-                stack,
-                extra={"event_key": "emq.worker.timeout"},
-            )
-            call.override = Again(error=reason, traceback=stack)
-            self._cancel(slot)
+    def _recall(self, call: Call) -> Slot | None:
+        """Keep any thread from ending a call, and return its slot. Return ``None`` if the call has already ended."""
+        if (slot := call.slot) is not None and (driver := self._drivers.get(slot)) is not None:
+            driver.recall()
+        return call.slot
 
-    def _cancel(self, slot: Slot) -> None:
-        slot.task.cancel()
-        cleanup_s = min(CANCEL_TIMEOUT_S, self._options.lease_ms / 2000)
-        self._call_by_slot[slot].set_timer(cleanup_s, self._abandon, slot)
+    def _time_out(self, call: Call) -> None:
+        if (slot := self._recall(call)) is None or slot.task.done():
+            return
+        reason = f"the handler took longer than {call.timeout_s * 1000:.0f} ms"
+        stack = format_task_stack(slot.task) + slot.format_thread_stacks()
+        log.warning(
+            "%s for %s, and is cancelled. It waited here:\n%s",
+            reason,
+            describe_jobs(call.jobs),
+            stack,
+            extra={"event_key": "emq.worker.timeout"},
+        )
+        call.override = Again(error=reason, traceback=stack)
+        self._cancel(call)
+
+    def _cancel(self, call: Call) -> None:
+        if (slot := self._recall(call)) is not None:
+            slot.task.cancel()
+            cleanup_s = min(CANCEL_TIMEOUT_S, self._options.lease_ms / 2000)
+            call.timer = asyncio.get_running_loop().call_later(cleanup_s, self._abandon, slot)
 
     def _abandon(self, slot: Slot) -> None:
         """Stop waiting for a handler that ignores its cancellation: end its call and close its slot."""
@@ -533,31 +609,43 @@ class Dispatcher:
             return
         if call.timer is not None:
             call.timer.cancel()
-        ended_at = time.monotonic()
-        self.prefetch.record_call(duration_s := ended_at - call.started_at)
-        # Each lease refers to its call, which refers to its jobs and their leases. Breaking this cycle lets Python
-        # free the jobs at once, without waiting for the garbage collector.
-        jobs, call.jobs, call.part, call.slot, override = call.jobs, (), (), None, call.override
         try:
-            if override is not None:
-                if isinstance(override, Release):
-                    self.settler.release(jobs, override)
-                    return
-                outcomes = dict.fromkeys([job.id for job in jobs], override)
-            if call.blocked_s:
-                duration_s = max(0.0, duration_s - call.blocked_s)
-            if jobs:
-                self.tally.add(jobs, outcomes, ended_at, duration_s)
-            if abandoned or slot.threads:
-                self.settler.settle_running(Overdue(jobs, ended_at, override is not None, slot), outcomes)
-            else:
-                self.settler.settle(jobs, outcomes)
+            self._settle(call, outcomes, slot if abandoned or slot.threads else None)
         finally:
             # This event wakes the worker's claim loop. It is set last, so that the outcomes of these jobs are sent to
             # the server before the next claim.
             self.changed.set()
 
+    def _settle(self, call: Call, outcomes: Outcomes, running_in: Slot | None = None) -> None:
+        """Count a call that has ended, and settle its jobs. This is thread-safe unless its handler is still running."""
+        ended_at = time.monotonic()
+        self.prefetch.record_call(duration_s := ended_at - call.started_at)
+        # Each lease refers to its call, which refers to its jobs and their leases. Breaking this cycle lets Python
+        # free the jobs at once, without waiting for the garbage collector.
+        jobs, call.jobs, call.part, call.slot, override = call.jobs, (), (), None, call.override
+        if override is not None:
+            if isinstance(override, Release):
+                self.settler.release(jobs, override)
+                return
+            outcomes = dict.fromkeys([job.id for job in jobs], override)
+        if call.blocked_s:
+            duration_s = max(0.0, duration_s - call.blocked_s)
+        if jobs:
+            self.tally.add(jobs, outcomes, ended_at, duration_s)
+        if running_in is None:
+            self.settler.settle(jobs, outcomes)
+        else:
+            self.settler.settle_running(Overdue(jobs, ended_at, override is not None, running_in), outcomes)
+
+
+def _take_all(take: Callable[[], Call]) -> list[Call]:
+    calls: list[Call] = []
+    with contextlib.suppress(LookupError):
+        while True:
+            calls.append(take())
+    return calls
+
 
 def _same_context(first: Context, second: Context) -> bool:
     """Return whether two contexts hold the same objects. Compare by identity, because ``==`` could run user code."""
-    return len(first) == len(second) and all(second.get(var) is value for var, value in first.items())
+    return len(first) == len(second) and all(map(is_, first.values(), second.values()))

@@ -3,7 +3,7 @@
 A run is a job's attempt that ended in success or failure. A heartbeat is the worker's periodic report to the server,
 which is sent from another thread.
 
-Only the worker's event loop changes the counts, and they never decrease. The heartbeat's thread can therefore read them
+One thread at a time changes the counts, and they never decrease. The heartbeat's thread can therefore read them
 without a lock. It sends the amount by which each count has grown since its previous reading.
 
 Durations are kept as histograms, which can be added across workers, and whose percentiles are accurate to within 10%.
@@ -13,8 +13,9 @@ A record of every run would add a write to each job, and its memory would grow w
 from __future__ import annotations
 
 import re
+import threading
 from bisect import bisect_left
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from operator import countOf
@@ -121,6 +122,8 @@ class Tally:
 
     def __init__(self, has_names: bool) -> None:
         self._has_names = has_names
+        self._lock = threading.Lock()
+        self._uncounted: deque[tuple[Sequence[HeldJob], Outcomes, float, float]] = deque()
         self._unnamed = self._previous = TaskTally()
         self._by_prefix: dict[bytes, TaskTally] = {}
         self._repeats: dict[tuple[bytes, str | None], list[str]] = {}
@@ -141,17 +144,28 @@ class Tally:
         A job does not record which repeat enqueued it. Any job with the same payload and lane as a repeat therefore
         counts as a run of that repeat.
         """
-        self._repeats = {}
+        names: dict[tuple[bytes, str | None], list[str]] = {}
         for name, payload, lane in repeats:
-            self._repeats.setdefault((_VARYING_END.sub(b"", payload), lane or None), []).append(name)
+            names.setdefault((_VARYING_END.sub(b"", payload), lane or None), []).append(name)
             self._find(payload).has_repeat = True
+        self._repeats = names
 
     def add(self, jobs: Sequence[HeldJob], outcomes: Outcomes, ended_at: float, duration_s: float) -> None:
-        """Record the outcome and duration of each job in one call of the handler.
+        """Record the outcome and duration of each job in one call of the handler. Thread-safe.
 
-        This method runs for every job, so it must be fast. It therefore handles the common case, a single job that
-        completed, inline instead of calling ``_add_runs``.
+        A thread never waits for the lock, because threads that queue up behind one then switch after every job. It
+        leaves its call to the thread that has the lock instead.
         """
+        self._uncounted.append((jobs, outcomes, ended_at, duration_s))
+        while self._uncounted and self._lock.acquire(False):
+            try:
+                if self._uncounted:
+                    self._count(*self._uncounted.popleft())
+            finally:
+                self._lock.release()
+
+    def _count(self, jobs: Sequence[HeldJob], outcomes: Outcomes, ended_at: float, duration_s: float) -> None:
+        # This runs for every job, so it handles a single job that completed inline instead of calling `_add_runs`.
         job, task = jobs[0], self._unnamed
         if self._has_names and (payload := job.payload)[:7] in _CALL_STARTS:
             task = self._previous
@@ -212,7 +226,7 @@ class Tally:
         if name not in self.tasks and len(self.tasks) > MAX_TASKS:
             name = OTHER_TASKS
         if name not in self.tasks:
-            task = self.tasks[name] = TaskTally()
+            task = self.tasks.setdefault(name, TaskTally())  # `watch` may be doing the same in another thread
             if "\\" not in name:
                 task.prefix = TASK_PREFIX + name.encode() + b'"'
                 self._by_prefix[task.prefix] = task

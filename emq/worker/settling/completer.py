@@ -6,9 +6,9 @@ import asyncio
 import logging
 import math
 import time
-from collections import Counter, deque
+from collections import Counter
 from collections.abc import Callable, Sequence
-from functools import partial
+from typing import TypeVar
 
 from ...app.job import HeldJob
 from ...app.lease import Lease
@@ -17,10 +17,12 @@ from ...queue.base import QueueBase
 from ...queue.dead_letter_log import task_name
 from ...queue.events import EventPublisher
 from ...results import Dead, Later, Refused, Result, Settlement
-from ...support.background import call_on
+from ...support.background import call_on, current_loop
 from ..helper import Helper
 from ..retries import Retries
 from .endings import Answer, Ending, Place, Postponed, Release, answers_to, send_endings
+
+T = TypeVar("T")
 
 MAX_COUNTED_TASKS = 1_000
 """Each name becomes a metric's label, and any client can enqueue a job with a new one."""
@@ -48,7 +50,7 @@ class Completer(Helper):
     """Sends job outcomes to the server in batches, called flushes. Jobs that end during a flush go into the next one.
 
     An ending that could not be sent, or whose reply was lost, is sent again. A job that turns out to be settled or
-    held by another worker is dropped.
+    held by another worker is dropped. Any thread may add outcomes.
 
     Args:
         jobs: the queue.
@@ -81,12 +83,12 @@ class Completer(Helper):
         self._in_flight: list[Ending] = []
         self._done_jobs: list[HeldJob] = []
         self._done_in_flight: list[HeldJob] = []
-        self._releases: deque[Ending] = deque()  # another thread may append
+        self._releases: list[Ending] = []
         self._releases_in_flight = 0
         self._guard_answers: dict[tuple[str, int], Answer] = {}
         self._is_guard_flushing = False
         self._wakeup = asyncio.Event()
-        self._wake_from_thread: Callable[[], object] = self._wakeup.set  # until `run` has a loop
+        self._sleeping_on: asyncio.AbstractEventLoop | None = None
         self._flush_ended = asyncio.Event()
         self.counts: Counter[str] = Counter()
         self.task_failures: Counter[str] = Counter()
@@ -105,17 +107,17 @@ class Completer(Helper):
     def settle(self, endings: Sequence[Ending]) -> None:
         """Settle jobs in the next flush."""
         self._queued_endings += endings
-        self._wakeup.set()
+        self._wake()
 
     def complete(self, jobs: Sequence[HeldJob]) -> None:
         """Complete jobs in the next flush. This is the common case, so it creates no ``Ending``."""
         self._done_jobs += jobs
-        self._wakeup.set()
+        self._wake()
 
     def release(self, endings: Sequence[Ending]) -> None:
-        """Release jobs in the next flush. Thread-safe."""
+        """Release jobs in the next flush."""
         self._releases += endings
-        self._wake_from_thread()
+        self._wake()
 
     async def drain(self, max_flushes: float = math.inf) -> None:
         """Wait until every job is settled, or until ``max_flushes`` flushes have ended."""
@@ -126,16 +128,11 @@ class Completer(Helper):
 
     async def run(self) -> None:
         """Settle jobs until cancelled."""
-        self._wake_from_thread = partial(call_on, asyncio.get_running_loop(), self._wakeup.set)
         while True:
-            while not len(self):
-                self._guard_answers.clear()
-                self._wakeup.clear()
-                await self._wakeup.wait()
-            self._releases_in_flight = len(self._releases)
-            releases = [self._releases.popleft() for _ in range(self._releases_in_flight)]
-            self._in_flight, self._queued_endings = self._queued_endings + releases, []
-            self._done_in_flight, self._done_jobs = self._done_jobs, []
+            await self._wait_for_outcomes()
+            releases = _take(self._releases)
+            self._in_flight, self._releases_in_flight = _take(self._queued_endings) + releases, len(releases)
+            self._done_in_flight = _take(self._done_jobs)
             answered = await self._send(self._done_in_flight, self._in_flight)
             # If the guard's request came first, only its reply says what became of the jobs.
             while answered and self._is_guard_flushing:  # noqa: ASYNC110
@@ -165,6 +162,27 @@ class Completer(Helper):
                     self._guard_answers[ending[:2]] = answer
         finally:
             self._is_guard_flushing = False
+
+    async def _wait_for_outcomes(self) -> None:
+        while True:
+            self._wakeup.clear()
+            self._sleeping_on = (
+                asyncio.get_running_loop()
+            )  # before the test, because a thread may add an outcome
+            if len(self):
+                self._sleeping_on = None
+                return
+            self._guard_answers.clear()
+            await self._wakeup.wait()
+
+    def _wake(self) -> None:
+        """Start a flush. While one is in flight, this costs nothing, because the next follows its reply."""
+        if (loop := self._sleeping_on) is not None:
+            self._sleeping_on = None
+            if current_loop() is loop:
+                self._wakeup.set()
+            else:
+                call_on(loop, self._wakeup.set)
 
     async def _send(self, jobs: Sequence[HeldJob], endings: Sequence[Ending]) -> list[tuple[Ending, Answer]]:
         """Complete ``jobs`` and send ``endings``. Return the answers that remain to be recorded."""
@@ -241,6 +259,13 @@ class Completer(Helper):
             self._queued_endings.append(Ending.of(ending.job, Place.VACATE))
         if isinstance(outcome, Postponed):
             self.postponed_until = max(self.postponed_until, time.monotonic() + (outcome.delay_ms + 1) / 1000)
+
+
+def _take(items: list[T]) -> list[T]:
+    """Remove and return the items of a list that other threads may be extending."""
+    taken = items.copy()
+    del items[: len(taken)]
+    return taken
 
 
 def _reason_to_resend(answer: Answer) -> Exception | None:

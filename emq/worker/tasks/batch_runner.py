@@ -12,6 +12,7 @@ from ...app.batch_task import BatchTask
 from ...app.job import HeldJob
 from ...app.sync_job import SyncJob
 from ...errors import MalformedArgument
+from ...integration import integrations
 from ...outbox.store import RunBlocking
 from ...queue.dropped_calls import call_checked
 from ...results import DONE, Again, Dead, Later, ungrouped
@@ -48,6 +49,7 @@ class BatchRunner(Runner):
     ) -> None:
         super().__init__(task, _middleware_of(task), in_test_thread)
         self._refuse = refuse
+        self.is_blocking = False  # splitting needs the loop, and a whole batch shares one change of threads
         self._layers = [*map(keeping_outcomes, self._layers)]
         self._read_arguments, self.read = self.read, self._read_item
 
@@ -58,6 +60,8 @@ class BatchRunner(Runner):
 
     def run_batch(self, jobs: Sequence[HeldJob]) -> Awaitable[object]:
         """Return one outcome for all of these jobs, or the outcomes by id, as the async middleware leaves them."""
+        if integrations() != self._integrations:
+            self._wrap_functions()
         return as_job(with_middleware(self._outcomes, self._layers))(jobs)
 
     def invoke(self, job: HeldJob, values: Batch) -> Any:
@@ -76,7 +80,7 @@ class BatchRunner(Runner):
                 refusals[job.id] = refusal
         if not batch.jobs:
             return refusals
-        answers = await self.call(batch.jobs[0], Batch(batch.jobs, given_items := [*batch.items]))
+        answers = await self._call(batch.jobs[0], Batch(batch.jobs, given_items := [*batch.items]))
         if _depends_on_order(answers) and _is_reordered(given_items, batch.items):
             answers = Dead(
                 f"batch task {self.task.name} changed the order of its list, so its values cannot be matched to its "

@@ -42,7 +42,7 @@ from .child_protocol import (
     encode_returned,
     frame_message,
 )
-from .runner import Runner, call_async, call_blocking
+from .runner import Runner, as_async_task
 
 
 def main() -> None:
@@ -91,9 +91,11 @@ def _restoring_folder() -> Iterator[None]:
 class _ChildRunner(Runner):
     """Runs a plain ``def`` task in the main thread, without an event loop. There is no job."""
 
-    async def in_thread(self, function: Callable[[], object]) -> object:
-        value = call_blocking(function)
-        return asyncio.run(_await_value(call_async(lambda: value))) if inspect.isawaitable(value) else value
+    async def in_thread(self, function: Callable[..., object], *args: object) -> object:
+        value = function(*args)
+        return (
+            asyncio.run(_await_value(as_async_task(lambda: value)())) if inspect.isawaitable(value) else value
+        )
 
 
 @cache

@@ -20,7 +20,6 @@ import sys
 import weakref
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import partial
 from typing import Any, TypeAlias
 
 from ... import redirection
@@ -39,7 +38,7 @@ from .child_protocol import (
     frame_message,
     is_error,
 )
-from .runner import Runner, call_async
+from .runner import Runner, as_async_task
 
 START_TIMEOUT_S = 60
 """How long a child may take to start and import a task. This does not count towards the task's timeout, but it
@@ -73,7 +72,7 @@ class ProcessRunner(Runner):
             )
 
     async def outcome(self, job: HeldJob, values: Any) -> object:
-        return await call_async(partial(self._ask_child, job))
+        return await as_async_task(self._ask_child)(job)
 
     async def _ask_child(self, job: HeldJob) -> object:
         with self._entered(job, None):

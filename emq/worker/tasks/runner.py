@@ -1,8 +1,7 @@
-"""Calls a task's function for a job. Workers, child processes and Django all use `Runner.call`."""
+"""Calls a task's function for a job. Workers, child processes and Django all use `Runner`."""
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import inspect
 from collections.abc import Awaitable, Callable, Sequence
@@ -13,12 +12,13 @@ from typing import TYPE_CHECKING, Any, cast
 from ...app.job import HeldJob
 from ...app.lease import Retention
 from ...app.sync_job import SyncJob
-from ...integration import Handler, integrations
+from ...integration import Handler, Integration, integrations
 from ...queue.dropped_calls import call_checked
 from ...results import DONE
 from ...support.background import is_async
-from ..handlers import with_middleware
+from ..handlers import needs_loop, with_middleware
 from ..options import JobPolicy
+from ..slots import on_loop, run_blocking
 
 if TYPE_CHECKING:
     from ...app.definition import TaskDefinition
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 class Runner:
-    """Runs the jobs of one task: middleware, then `outcome`, then `call`, then `invoke`, then the task's function.
+    """Runs the jobs of one task: middleware, then `outcome`, then `invoke`, then the task's function.
 
     Args:
         in_test_thread: runs a blocking call in the only thread that sees a test's transaction.
@@ -34,6 +34,7 @@ class Runner:
     Attributes:
         read: decodes the task's arguments.
         policy: the options that the task has in place of the worker's, if any.
+        is_blocking: whether a job can normally run from start to end without the event loop.
 
     Raises:
         MalformedArgument: the type of an argument is not supported.
@@ -53,22 +54,20 @@ class Runner:
         self.retention = Retention(task.name.encode(), task.options.remember_ms)
         self._layers = [layer for layer in middleware if is_async(layer)]
         self._contexts = [layer for layer in middleware if not is_async(layer)]
+        self.is_blocking: bool = not (
+            task.is_async or task.process or in_test_thread or any(map(needs_loop, self._layers))
+        )
+        self._integrations: Sequence[Integration] | None = None
 
     def run(self, job: HeldJob, values: Any) -> Awaitable[object]:
         """Return the outcome of a job with these decoded arguments, as the async middleware leaves it."""
-        if not self._layers:
-            return as_job(self.outcome)(job, values)
-        return as_job(with_middleware(lambda job: self.outcome(job, values), self._layers))(job)
+        if integrations() != self._integrations:
+            self._wrap_functions()
+        return self._run(job, values)
 
     async def outcome(self, job: HeldJob, values: Any) -> object:
-        """Call the task, and encode its return value."""
-        return self.task.returns.outcome(await self.call(job, values))
-
-    def call(self, job: HeldJob, values: Any) -> Awaitable[object]:
-        """Call the task, in a thread unless it is async, with its own contexts and database connections."""
-        if not self.task.is_async:
-            return self.in_thread(partial(self._call_blocking, job, values))
-        return call_async(partial(self._call_in_contexts if self._contexts else self.invoke, job, values))
+        """Call the task with its own contexts and database connections, and encode its return value."""
+        return self.task.returns.outcome(await self._call(job, values))
 
     def invoke(self, job: HeldJob, values: Any) -> Any:
         """Pass the arguments to the task's function."""
@@ -80,17 +79,37 @@ class Runner:
         """Return the argument of a plain middleware."""
         return SyncJob._make(job)
 
-    async def in_thread(self, function: Callable[[], object]) -> object:
-        """Return the result of a blocking function."""
-        loop, context = asyncio.get_running_loop(), copy_context()
-        if self._in_test_thread is not None:
-            value = await self._in_test_thread(
-                partial(context.run, call_blocking, function, is_test_thread=True)
-            )
+    async def in_thread(self, function: Callable[..., object], *args: object) -> object:
+        """Return the result of a blocking function, which `as_blocking_task` has wrapped."""
+        if self._in_test_thread is None:
+            value = await run_blocking(function, *args)
         else:
-            value = await loop.run_in_executor(None, context.run, call_blocking, function)
+            value = await self._in_test_thread(partial(copy_context().run, function, *args))
+        if value is None or not inspect.isawaitable(value):
+            return value
         # An async function inside a synchronous decorator looks synchronous, but returns an awaitable.
-        return await call_async(lambda: value) if inspect.isawaitable(value) else value
+        await on_loop()
+        return await as_async_task(lambda: value)()
+
+    def as_blocking_task(self, call: Callable[..., object]) -> Callable[..., object]:
+        """Wrap the call of a plain ``def`` task, as the application's libraries need."""
+        for integration in integrations():
+            call = integration.wrap_blocking(call, is_test_thread=self._in_test_thread is not None)
+        return call
+
+    def _wrap_functions(self) -> None:
+        """Prepare what each job calls. This is repeated if the application imports another supported library."""
+        active = integrations()
+        self._call: Handler
+        if self.task.is_async:
+            self._call = as_async_task(self._call_in_contexts if self._contexts else self.invoke)
+        else:
+            self._call = partial(self.in_thread, self.as_blocking_task(self._call_blocking))
+        self._run = as_job(self._through_layers if self._layers else self.outcome)
+        self._integrations = active  # only now, because another thread may be running a job of this task
+
+    def _through_layers(self, job: HeldJob, values: Any) -> Awaitable[object]:
+        return with_middleware(lambda job: self.outcome(job, values), self._layers)(job)
 
     def _call_blocking(self, job: HeldJob, values: Any) -> object:
         try:
@@ -121,15 +140,8 @@ def as_job(run: Handler) -> Handler:
     return run
 
 
-def call_async(call: Callable[[], Awaitable[object]]) -> Awaitable[object]:
-    """Call an async task, as the application's libraries need."""
+def as_async_task(call: Handler) -> Handler:
+    """Wrap the call of an async task, as the application's libraries need."""
     for integration in integrations():
         call = integration.wrap_awaitable(call)
-    return call()
-
-
-def call_blocking(call: Callable[[], object], *, is_test_thread: bool = False) -> object:
-    """Call a plain ``def`` task in this thread, as the application's libraries need."""
-    for integration in integrations():
-        call = integration.wrap_blocking(call, is_test_thread=is_test_thread)
-    return call()
+    return call

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import timedelta
 from functools import partial
+from itertools import repeat
 from typing import TYPE_CHECKING
 
 from ...app.arguments import parse_payload
@@ -49,6 +50,7 @@ class TaskWorkload(Workload):
     def __init__(self, wait_ms: int | timedelta = WAIT_FOR_WORKER) -> None:
         self.runners: dict[str, Runner] = {}
         self._by_prefix: dict[bytes, Runner] = {}
+        self._blocking: set[Runner | None] = set()
         self._wait_ms = wait_ms
         self._logged_problems: set[str] = set()
         self._has_outbox: bool | None = None
@@ -66,6 +68,9 @@ class TaskWorkload(Workload):
         """Run one more task."""
         self.runners[name := runner.task.name] = runner
         self.has_policies |= runner.policy is not None
+        # A shutdown counts the running jobs that it must wait for, so those start only on the event loop.
+        if runner.is_blocking and name not in self.finishing:
+            self._blocking.add(runner)
         if "\\" not in name:
             self._by_prefix[TASK_PREFIX + name.encode()] = runner
 
@@ -105,6 +110,11 @@ class TaskWorkload(Workload):
     def policy_for(self, payload: bytes) -> JobPolicy | None:
         runner = self._runner_for(payload)
         return runner.policy if runner else None
+
+    def are_blocking(self, claims: Sequence[Claim]) -> Iterable[bool]:
+        if len(self._blocking) in (0, len(self.runners)):
+            return repeat(bool(self._blocking))
+        return [self._runner_for(claim.payload) in self._blocking for claim in claims]
 
     def refusal_for(self, claim: Claim) -> Unrunnable | None:
         try:

@@ -33,7 +33,8 @@ from tests.support.waiting import running, until
 
 pytestmark = pytest.mark.slow
 
-kinds = pytest.mark.parametrize("kind", ["def", "async"])
+KINDS = ["def", "async", "driven def", "async inside def"]
+kinds = pytest.mark.parametrize("kind", KINDS)
 
 
 class Counted(LocMemCache):
@@ -68,13 +69,19 @@ def define(app, queue, kind, body, **options):
     async def asynchronous() -> None:
         await sync_to_async(body)()
 
-    return app.task(queue=queue, attempts=1, **options)(plain if kind == "def" else asynchronous)
+    def wrapper():
+        return asynchronous()
+
+    function = {"async": asynchronous, "async inside def": wrapper}.get(kind, plain)
+    attempts = 1 if kind in ("def", "async") else 2  # a job with a single attempt starts on the event loop
+    return app.task(queue=queue, attempts=attempts, backoff=emq.fixed(ms=3_600_000), **options)(function)
 
 
 async def work(jobs, app, task, count, **options) -> None:
     await jobs.enqueue_many([task.job() for _ in range(count)])
     await emq.Worker(jobs, emq.tasks(app), options=emq.WorkerOptions(**options)).run(until_empty=True)
     assert not await jobs.dead_letters.browse()
+    assert not (await jobs.counts()).scheduled
 
 
 def read_state():
@@ -95,9 +102,10 @@ def set_state(language, zone, prefix, urlconf, precision):
     set_urlconf(urlconf)
 
 
-@kinds
-@pytest.mark.parametrize("through", ["app", "django"])
-@pytest.mark.sampled(4)
+@pytest.mark.parametrize(
+    ("kind", "through"), [*((kind, "app") for kind in KINDS), ("def", "django"), ("async", "django")]
+)
+@pytest.mark.sampled(6)
 async def test_a_job_starts_with_what_startup_set_and_leaks_nothing(app, jobs, kind, through):
     startup, seen = ("de", "Europe/Berlin", "/shop/", "shop.urls", 12), []
 
@@ -177,6 +185,21 @@ async def test_running_jobs_never_share_a_backend_and_later_ones_reuse_them(app,
     assert [len(set(users[start : start + 3])) for start in range(0, 12, 3)] == [3] * 4
 
 
+async def test_jobs_that_start_together_in_threads_create_one_pool(app, jobs, monkeypatch):
+    arrivals, pools, create_pool, init = (
+        threading.Barrier(3),
+        [],
+        cache_loans._create_pool,
+        cache_loans._Pool.__init__,
+    )
+    monkeypatch.setattr(cache_loans, "_create_pool", lambda: (arrivals.wait(90), create_pool())[1])
+    monkeypatch.setattr(cache_loans._Pool, "__init__", lambda pool: (pools.append(pool), init(pool))[1])
+
+    await work(jobs, app, define(app, jobs.name, "driven def", lambda: None), 3, concurrency=3)
+
+    assert len(pools) == 1
+
+
 @pytest.mark.parametrize("used_at_startup", [False, True])
 async def test_a_job_leaves_its_context_as_it_was_so_that_its_asyncio_task_is_reused(app, used_at_startup):
     async def job():
@@ -232,7 +255,7 @@ async def test_a_backend_returns_when_the_thread_of_a_timed_out_job_has_ended(ap
         if len(users) == 1:
             end.wait(90)
 
-    if kind == "async" and parse(asgiref.__version__) < parse("3.14"):
+    if "async" in kind and parse(asgiref.__version__) < parse("3.14"):
         pytest.skip("an older asgiref may block the event loop until the thread has ended")
 
     task = define(app, jobs.name, kind, body, timeout=timedelta(minutes=10))
@@ -241,7 +264,7 @@ async def test_a_backend_returns_when_the_thread_of_a_timed_out_job_has_ended(ap
             await jobs.enqueue(*task.job())
             await until(lambda: users)
             age_calls(worker, 600)
-            await until(lambda: worker.stats.overdue or worker.stats.dead)
+            await until(lambda: worker.stats.overdue or worker.stats.dead or worker.stats.retried)
             await jobs.enqueue(*task.job())
             await until(lambda: worker.stats.completed)
         finally:

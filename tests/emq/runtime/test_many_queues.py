@@ -132,7 +132,7 @@ async def test_only_a_few_workers_start_at_once_and_a_stop_ends_the_wait(proxy, 
 
     def make_worker(jobs):
         starting_counts.append(sum(worker.stats.claimed_at is None for worker in workers))
-        workers.append(emq.Worker(jobs, hold, options=OPTIONS))
+        workers.append(group.GroupedWorker(jobs, hold, options=OPTIONS))
         if len(workers) == 5:
             asyncio.get_running_loop().call_soon(all_workers.stop)
         return workers[-1]

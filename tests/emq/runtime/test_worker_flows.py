@@ -56,7 +56,9 @@ async def test_idle_worker_is_woken_for_a_parent_in_another_queue(conn: emq.Conn
         running(Worker(there, handle, options=options)) as below,
     ):
         for round in range(1, 4):
-            await until(lambda: above._waiting.pop is not None and below._waiting.pop is not None)
+            await until(
+                lambda: above._upkeep.waiting.pop is not None and below._upkeep.waiting.pop is not None
+            )
 
             await here.flows.enqueue(emq.Flow(job(), [emq.Child(job(), queue=there.name)]))
 

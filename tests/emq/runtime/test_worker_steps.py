@@ -116,7 +116,7 @@ async def test_a_refused_step_ends_when_another_worker_has_done_its_work(conn, j
     caplog.set_level(logging.INFO, "emq.worker")
     await jobs.repeats.every("report", every_ms=3_600_000, payload=b"")
     await conn.command("ZADD", Keyspace(jobs.name).repeat, 1, "report")
-    upkeep = emq.Worker(jobs, asyncio.sleep)._maintenance
+    upkeep = emq.Worker(jobs, asyncio.sleep)._upkeep.maintenance
     refused.add("repeat_fire")
     await upkeep._tick(is_first=True)
 
@@ -129,7 +129,7 @@ async def test_a_refused_step_ends_when_another_worker_has_done_its_work(conn, j
 async def test_a_tick_that_cannot_reach_the_server_is_repeated_after_a_backoff(proxy, queue):
     async with emq.connect(proxy.url) as conn:
         options = emq.WorkerOptions(beat_ms=3_600_000)
-        upkeep = emq.Worker(conn.queue(queue), asyncio.sleep, options=options)._maintenance
+        upkeep = emq.Worker(conn.queue(queue), asyncio.sleep, options=options)._upkeep.maintenance
         await proxy.stop()
 
         await upkeep._tick(is_first=True)
@@ -185,7 +185,7 @@ def test_a_refused_step_hides_neither_an_outage_nor_its_end(caplog):
 
 async def test_frequent_wake_ups_do_not_starve_the_ticks(jobs, monkeypatch):
     """A hot debounce key wakes the worker for each call, and every wake-up moves the next due time."""
-    upkeep, clock = emq.Worker(jobs, asyncio.sleep)._maintenance, SimpleNamespace(now=0.0)
+    upkeep, clock = emq.Worker(jobs, asyncio.sleep)._upkeep.maintenance, SimpleNamespace(now=0.0)
     monkeypatch.setattr(maintenance, "time", SimpleNamespace(monotonic=lambda: clock.now))
     monkeypatch.setattr(maintenance, "MIN_SLEEP_S", 1_000)  # so that only the driven clock can end the sleep
 

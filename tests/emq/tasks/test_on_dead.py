@@ -18,6 +18,7 @@ from emq.monitoring.display import format_call
 from emq.queue import deaths
 from emq.queue.dead_letter_log import task_name
 from emq.testing import run_until_empty
+from emq.worker.worker import GroupedWorker
 from tests.emq.conformance.steps import die
 from tests.emq.control.work_command import work_command
 from tests.emq.tasks import hook_tasks
@@ -117,7 +118,7 @@ async def test_until_empty_follows_a_death_through_queues_that_claim_nothing(
         await asyncio.to_thread(emq_worker, app)
     else:
         group = WorkerGroup(
-            [*map(emq_conn.queue, app.queue_names)], lambda each: emq.Worker(each, emq.tasks(app))
+            [*map(emq_conn.queue, app.queue_names)], lambda each: GroupedWorker(each, emq.tasks(app))
         )
         await group.run(until_empty=True)
 

@@ -12,6 +12,7 @@ import time
 from enum import StrEnum
 
 import emq
+from emq.support.background import current_loop
 from emq.support.clock import now
 from tests.faults.workers import hooks
 from tests.faults.workers.journal import Run, is_first_time, record
@@ -82,12 +83,19 @@ async def run_body(job: emq.HeldJob, body: str) -> None:
         record(run)
 
 
+async def _sleep_in_thread(seconds: float) -> None:
+    if current_loop() is None:  # a def task is running this coroutine
+        time.sleep(seconds)
+    else:
+        await asyncio.to_thread(time.sleep, seconds)
+
+
 async def _perform(job: emq.HeldJob, kind: Kind, seconds: float) -> None:
     match kind:
         case Kind.SLOW:
             await asyncio.sleep(seconds)
         case Kind.THREAD:
-            await asyncio.to_thread(time.sleep, seconds)
+            await _sleep_in_thread(seconds)
         case Kind.BLOCKING:
             time.sleep(seconds)
         case Kind.FLAKY if job.attempt < job.max_attempts:
@@ -101,7 +109,7 @@ async def _perform(job: emq.HeldJob, kind: Kind, seconds: float) -> None:
         case Kind.CRASHING:
             os._exit(CRASH_CODE)
         case Kind.HUNG_THREAD if job.attempt == 1:
-            await asyncio.to_thread(time.sleep, 3_600)
+            await _sleep_in_thread(3_600)
         case Kind.BLOCKED_LOOP if job.attempt == 1:
             time.sleep(3_600)
         case Kind.HELD_LOCK if is_first_time(job.id):

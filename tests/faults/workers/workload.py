@@ -1,10 +1,12 @@
-"""Adds timeouts, hooks and the tasks of the application's release, to the handler in `app.py`."""
+"""Adds timeouts, hooks, def tasks and the tasks of the application's release, to the handler in `app.py`."""
 
 from __future__ import annotations
 
 import os
+from collections.abc import Sequence
 
 import emq
+from emq.support.background import run_now
 from emq.worker.options import JobPolicy
 from emq.worker.workload import Workload
 from tests.faults.workers import hooks, releases
@@ -12,6 +14,25 @@ from tests.faults.workers.app import CRASH_CODE, HOOKS_VARIABLE, TOO_OLD, Kind, 
 
 _RELEASE = int(os.environ[releases.VARIABLE])
 _tasks = releases.workload(_RELEASE, run_body)
+
+
+_LOOP_KINDS = {Kind.SLOW, Kind.BLOCKING, Kind.ENDLESS, Kind.HANGING, Kind.BLOCKED_LOOP, Kind.HELD_LOCK}
+
+
+@emq.App().task
+def plain(job: emq.SyncJob, body: str) -> None:
+    run_now(run_body(job, body))
+
+
+_plain_tasks = emq.tasks(plain)
+
+
+def _is_plain(payload: bytes) -> bool:
+    """Return whether a job runs as a def task. Most do, in long runs and also mixed with async jobs."""
+    if (body := hooks.unwrap(payload)).startswith(b"{"):
+        return False
+    kind, _, serial, _ = body[:60].decode().split(" ")
+    return kind not in _LOOP_KINDS and bool(int(serial) // 500 % 2 or int(serial) % 4)
 
 
 class MixedWorkload(Workload):
@@ -29,7 +50,13 @@ class MixedWorkload(Workload):
         times_out = body[:20].split()[0].decode() in (Kind.HANGING, Kind.HUNG_THREAD)
         return JobPolicy(timeout_ms=100) if times_out else None
 
+    def are_blocking(self, claims: Sequence[emq.Claim]) -> list[bool]:
+        return [_is_plain(claim.payload) for claim in claims]
+
     async def run(self, job: emq.HeldJob) -> object:
+        if _is_plain(job.payload):
+            call = plain.payload(hooks.unwrap(job.payload).decode())
+            return await _plain_tasks.run(job._replace(payload=call.encode()))
         is_task = hooks.unwrap(job.payload).startswith(b"{")
         return await (_tasks.run(job) if is_task else handler(job))
 
