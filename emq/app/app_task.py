@@ -11,17 +11,21 @@ from ..durations import Duration
 from ..errors import MalformedArgument, MalformedId
 from ..integration import check_send
 from ..keys import Keyspace
+from ..outbox.store import store_of
 from ..queue.dropped_calls import watched
-from ..queue.lane_names import Lane, resolve, with_name
+from ..queue.lane_names import Lane, resolve
 from ..queue.outgoing import send_one
 from ..queue.send_options import SendOptions
-from ..support.trace_context import with_trace
+from ..sync.blocking import call_directly
+from .call import Call, Handle
 from .celery_hints import CALL_OPTIONS, TASK_ATTRIBUTES, getattr_with, refusing_options
+from .context import AppContext
 from .definition import TaskDefinition
 from .handles import SyncTaskHandle, TaskHandle
 from .job import HeldJob
 from .options import TaskOptions
 from .prepared import PreparedCall
+from .route import Route
 from .sync_job import SyncJob
 
 if TYPE_CHECKING:
@@ -39,19 +43,8 @@ R = TypeVar("R")
 class AppSender(Generic[P, R]):
     """Enqueues calls of an app's task with a fixed set of options. Returned by `AppTask.using`."""
 
-    def __init__(
-        self,
-        task: AppTask[..., P, R],
-        options: SendOptions,
-        transaction: object = None,
-        queue: str | None = None,
-        lane_name: str = "",
-    ) -> None:
-        self._task: Any = task
-        self._options = options
-        self._transaction = transaction
-        self._chosen_queue = queue
-        self._lane_name = lane_name
+    def __init__(self, route: Route) -> None:
+        self._route = route
 
     if not TYPE_CHECKING:
         __getattr__ = getattr_with(TASK_ATTRIBUTES)
@@ -65,27 +58,23 @@ class AppSender(Generic[P, R]):
             Uncertain: a reply was lost and one resend failed, so the job may have been enqueued.
             OutboxError: the outbox table is missing, or the transaction belongs to another database.
         """
-        if self._transaction is not None:
+        route = self._route
+        if route.transaction is not None:
             return self.prepare(*args, **kwargs).enqueue()
-        task, options = self._task, self._options
-        queue, payload = task._queue_of(self._chosen_queue), with_trace(task._encode(args, kwargs))
-        if self._lane_name:
-            payload = with_name(payload, self._lane_name)
+        task, queue, payload = route.task, route.queue(), route.payload(args, kwargs)
         check_send(task.name)
-        id, duplicate = queue._enqueue(send_one, payload, options, attempts=task.attempts)
+        id, duplicate = call_directly(queue, send_one, payload, route.options, attempts=task.attempts)
         return SyncTaskHandle(queue, id, task, duplicate)
 
     @watched
     async def aenqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskHandle[R]:
         """Like `enqueue`, without blocking the event loop. The handle's methods are awaited too."""
-        if self._transaction is not None:
+        route = self._route
+        if route.transaction is not None:
             return await self.prepare(*args, **kwargs).aenqueue()
-        task, options = self._task, self._options
-        queue, payload = task._queue_of(self._chosen_queue), with_trace(task._encode(args, kwargs))
-        if self._lane_name:
-            payload = with_name(payload, self._lane_name)
+        task, queue, payload = route.task, route.queue(), route.payload(args, kwargs)
         id, duplicate = await queue.acall(
-            lambda queue: send_one(queue, payload, options, attempts=task.attempts)
+            lambda queue: send_one(queue, payload, route.options, attempts=task.attempts)
         )
         return TaskHandle(queue, id, task, duplicate)
 
@@ -95,10 +84,7 @@ class AppSender(Generic[P, R]):
         Raises:
             TypeError, ValueError: the function does not accept these arguments, or they cannot be sent.
         """
-        payload = self._task.arguments.encode(args, kwargs)
-        if self._lane_name:
-            payload = with_name(payload, self._lane_name)
-        return PreparedCall(self._task, payload, self._options, self._transaction, self._chosen_queue)
+        return Call(self._route, args, kwargs)
 
 
 class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
@@ -111,11 +97,14 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
         must_finish: whether a stopping worker waits for it.
     """
 
-    def __init__(self, app: App, function: Callable[CallParams, Any], **options: Any) -> None:
+    def __init__(
+        self, app: App, context: AppContext, function: Callable[CallParams, Any], **options: Any
+    ) -> None:
         TaskDefinition.__init__(self, function, **options)
-        AppSender.__init__(self, self, SendOptions(lane=self.options.lane))
+        AppSender.__init__(self, Route(self, context, SendOptions(lane=self.options.lane)))
         self.app: App = app
-        self._stamp = app._stamp
+        self._context = context
+        self._stamp = context.stamp
         self.queue_name: str = self.options.queue
         self.scheduling: TaskOptions = self.options
         self.must_finish: bool = self.options.finish
@@ -123,7 +112,7 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
     @property
     def queue(self) -> sync.Queue:
         """The task's queue, for operations such as pausing it or requeueing its dead letters."""
-        return self.app._queue(self.queue_name)
+        return self._context.queue(self.queue_name)
 
     @refusing_options("using()", CALL_OPTIONS)
     def using(
@@ -180,8 +169,8 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
         if queue is not None and queue != self.queue_name:
             Keyspace(queue)
             self.options.require_no_limits(queue)
-            self.app._chosen_queues.add(queue)
-        return AppSender(self, options, transaction, queue, lane_name)
+            self._context.chosen_names.add(queue)
+        return AppSender(Route(self, self._context, options, transaction, queue, lane_name))
 
     def handle(self, id: str, *, queue: str | None = None) -> SyncTaskHandle[R]:
         """Return a blocking handle for an existing job of this task. This does not contact the server.
@@ -190,20 +179,17 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
             queue: the only queue to look in. By default, a handle that does not find the job in the task's queue also
                 looks in the queues of the app's other tasks, and in those that `App.queue` has named.
         """
-        searched_app = self.app if queue is None else None
-        return SyncTaskHandle(self._queue_of(queue), id, self, False, self.app.outbox, searched_app)
+        return self._handle(SyncTaskHandle, id, queue)
 
     def async_handle(self, id: str, *, queue: str | None = None) -> TaskHandle[R]:
         """Like `handle`, for async code: the handle's methods are awaited."""
-        searched_app = self.app if queue is None else None
-        return TaskHandle(self._queue_of(queue), id, self, False, self.app.outbox, searched_app)
+        return self._handle(TaskHandle, id, queue)
 
-    def _queue_of(self, chosen_queue: str | None) -> sync.Queue:
-        if chosen_queue is None:
-            return self.queue
-        if chosen_queue not in self.app._queues:
-            Keyspace(chosen_queue)
-        return self.app._queue(chosen_queue)
+    def _handle(self, kind: type[Handle], id: str, queue: str | None) -> Handle:
+        store = None if self.app.outbox is None else store_of(self.app.outbox)
+        if queue is None:
+            return kind(self.queue, id, self, False, store, self._context)
+        return kind(self._context.queue(queue), id, self, False, store)
 
 
 if TYPE_CHECKING:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import sys
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import fields
-from functools import cached_property
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, overload
 from zoneinfo import ZoneInfo
@@ -14,11 +13,10 @@ from .. import sync
 from ..backoff import Backoff
 from ..connection.urls import parse_url
 from ..durations import Duration, optional_ms
-from ..errors import EmqError, MalformedArgument
+from ..errors import MalformedArgument
 from ..keys import Keyspace
 from ..outbox.store import AppOutbox
 from ..queue.dropped_calls import watched
-from ..redirection import application_url
 from ..support.stamps import module_stamp
 from .app_task import AppDecorator, AppTask
 from .batch_task import (
@@ -32,7 +30,9 @@ from .batch_task import (
     Short,
     require_own_queue,
 )
+from .call import aenqueue_calls, enqueue_calls, require_calls
 from .celery_hints import APP_ATTRIBUTES, TASK_OPTIONS, advice_for, getattr_with
+from .context import AppContext
 from .handles import SyncTaskHandle, TaskHandle
 from .hooks import require_same_parameters
 from .job import HeldJob
@@ -40,7 +40,7 @@ from .lifespan import Lifespan, require_lifespan
 from .middleware import AppMiddleware, require_app_middleware
 from .names import TaskNames
 from .options import TaskOptions
-from .prepared import PreparedCall, aenqueue_calls, enqueue_calls, require_calls
+from .prepared import PreparedCall
 from .sync_job import SyncJob
 
 if TYPE_CHECKING:
@@ -104,13 +104,9 @@ class App:
     ) -> None:
         if url is not None:
             parse_url(url)
-        self._url = url
-        self._stamp = module_stamp(sys._getframe(1).f_globals)
         self._tasks: dict[str, AppTask[..., ..., Any]] = {}
         self._names = TaskNames()
-        self._queues: dict[str, sync.Queue] = {}
-        self._named_queues: set[str] = set()
-        self._chosen_queues: set[str] = set()
+        self._context = AppContext(url, module_stamp(sys._getframe(1).f_globals), self._tasks)
         self.lifespan: Lifespan | None = lifespan
         self.middleware: list[AppMiddleware] = list(middleware)
         self.outbox: AppOutbox | None = outbox
@@ -125,17 +121,13 @@ class App:
     @property
     def url(self) -> str:
         """The queue server's URL, including any credentials. Changing it after first use raises `emq.EmqError`."""
-        return application_url(self._url)
+        return self._context.url
 
     @url.setter
     def url(self, url: str | None) -> None:
-        new_url = App(url).url
-        if new_url != self.url and "_producer" in vars(self) and not self._producer._point_at(new_url):
-            raise EmqError(
-                f"url must be set before the app's first use, but it already uses {self._producer.address}; "
-                "set it earlier, or move the enqueue out of the import"
-            )
-        self._url = url
+        if url is not None:
+            parse_url(url)
+        self._context.set_url(url)
 
     @property
     def tasks(self) -> Mapping[str, AppTask[..., ..., Any]]:
@@ -153,25 +145,11 @@ class App:
         Calling this at import tells ``emq work`` that a queue which no task uses is not a misspelling, and tells
         the tasks' handles to look for their jobs in that queue too.
         """
-        if name not in self._named_queues:
-            Keyspace(name)
-            self._named_queues.add(name)
-        return self._queue(name)
+        return self._context.declare(name)
 
-    def _known_queues(self) -> set[str]:
-        """Return the queues that a handle searches.
-
-        A queue that only ``using`` has chosen is left out. There may be one for each customer, and a handle's answer
-        must not depend on what its own process happens to have sent.
-        """
-        return {*self.queue_names, *self._named_queues}
-
-    def _queue(self, name: str) -> sync.Queue:
-        return self._queues.get(name) or self._queues.setdefault(name, self._producer.queue(name))
-
-    @cached_property
+    @property
     def _producer(self) -> sync.Producer:
-        return sync.Producer(self.url)
+        return self._context.producer
 
     def enqueue_many(self, calls: Iterable[PreparedCall[R]]) -> list[SyncTaskHandle[R]]:
         """Enqueue prepared calls, up to 200 small ones per round trip, and return their handles in order.
@@ -184,13 +162,13 @@ class App:
             ServerRefused: some calls were refused, and the others were enqueued. The error has all the ``handles``.
             Uncertain: a reply was lost and one resend failed. Enqueueing the same calls again adds the missing jobs.
         """
-        require_calls(self, batch := list(calls), "enqueue_many")
+        batch = require_calls(self._context, calls, "enqueue_many")
         return enqueue_calls(batch) if batch else []
 
     @watched
     async def aenqueue_many(self, calls: Iterable[PreparedCall[R]]) -> list[TaskHandle[R]]:
         """Like `enqueue_many`, without blocking the event loop. The handles' methods are awaited too."""
-        require_calls(self, batch := list(calls), "aenqueue_many")
+        batch = require_calls(self._context, calls, "aenqueue_many")
         return await aenqueue_calls(batch) if batch else []
 
     def buffer(self, *, timeout: Duration | None = 30) -> BufferBlock:
@@ -223,7 +201,7 @@ class App:
         from .buffer.pending import PendingCalls
 
         timeout_ms = optional_ms(timeout, "timeout", allow_zero=False)
-        return BufferBlock(self, PendingCalls(self._producer, timeout_ms and timeout_ms / 1_000))
+        return BufferBlock(self._context, PendingCalls(self._producer, timeout_ms and timeout_ms / 1_000))
 
     @overload
     def task(
@@ -305,7 +283,7 @@ class App:
         self._check_options(options, _OPTIONS, "a task")
 
         def decorate(function: Callable[..., Any]) -> AppTask[..., ..., Any]:
-            return self._add(AppTask(self, function, queue=queue, **options))
+            return self._add(AppTask(self, self._context, function, queue=queue, **options))
 
         return decorate if function is None else decorate(function)
 
@@ -390,7 +368,7 @@ class App:
         self._check_options(options, _BATCH_OPTIONS, "a batch task")
 
         def decorate(function: Callable[..., Any]) -> AppTask[..., ..., Any]:
-            return self._add(BatchTask(self, function, **options))
+            return self._add(BatchTask(self, self._context, function, **options))
 
         return decorate if function is None else decorate(function)
 
@@ -413,6 +391,11 @@ class App:
         self._names.claim(task.function, task.options)
         self._tasks[task.name] = task
         return task
+
+
+def context_of(app: App) -> AppContext:
+    """Return an app's context. This is a function, so that the context is no part of `App`'s interface."""
+    return app._context
 
 
 def check_app(app: App) -> None:

@@ -13,6 +13,7 @@ from ..results import Again, Dead, Later
 from ..support.digits import short_repr
 from .app_task import AppTask
 from .batch_signature import BatchSignature
+from .context import AppContext
 from .job import HeldJob
 from .middleware import require_app_middleware
 from .sync_job import SyncJob
@@ -63,6 +64,7 @@ class BatchTask(AppTask[..., [T], R], Generic[T, R, F]):
     def __init__(
         self,
         app: App,
+        context: AppContext,
         function: Any,
         *,
         size: int = 100,
@@ -72,7 +74,7 @@ class BatchTask(AppTask[..., [T], R], Generic[T, R, F]):
         queue: str | None = None,
         **options: Any,
     ) -> None:
-        super().__init__(app, function, **options)
+        super().__init__(app, context, function, **options)
         if type(size) is not int or not 1 <= size <= MAX_SIZE:
             raise MalformedArgument(
                 f"size must be a whole number from 1 to {MAX_SIZE:,}, not {short_repr(size)}"

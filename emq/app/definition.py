@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import inspect
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable
 from functools import cached_property
 from itertools import islice
 from types import MethodType
@@ -91,7 +91,7 @@ class TaskDefinition(Generic[CallParams, EnqueueParams, R]):
 
         This raises the same exceptions as `payload`.
         """
-        return mint("JOB"), with_trace(self._encode(args, kwargs))
+        return mint("JOB"), with_trace(with_stamp(self.arguments.encode(args, kwargs), self._stamp))
 
     def payload(self, /, *args: EnqueueParams.args, **kwargs: EnqueueParams.kwargs) -> str:
         """Return the payload of a call, for example to register it as a repeat. Any project's worker may run it.
@@ -101,10 +101,6 @@ class TaskDefinition(Generic[CallParams, EnqueueParams, R]):
             ValueError: an argument would arrive neither as it is nor converted as its annotation asks.
         """
         return self.arguments.encode(args, kwargs)
-
-    def _encode(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
-        """Return the payload of a call that only this project's workers may run."""
-        return with_stamp(self.arguments.encode(args, kwargs), self._stamp)
 
     def decode_result(self, stored: bytes) -> R:
         """Decode a stored result, such as one from ``job.children()``.

@@ -18,7 +18,7 @@ from .job import ChildTask
 if TYPE_CHECKING:
     from .. import sync
     from ..queue.views import State
-    from .application import App
+    from .context import AppContext
 
 R = TypeVar("R", covariant=True)
 
@@ -42,14 +42,14 @@ class _Handle(Generic[R]):
         task: ChildTask[R],
         duplicate: bool = False,
         outbox: Store | None = None,
-        searched_app: App | None = None,
+        context: AppContext | None = None,
     ) -> None:
         self._queue = queue
         self.id: str = id
         self.duplicate: bool = duplicate
         self._task = task
         self._outbox = outbox
-        self._searched_app = searched_app
+        self._context = context  # if it is given, the handle searches the app's other queues too
 
     if not TYPE_CHECKING:
         __getattr__ = getattr_with(HANDLE_ATTRIBUTES)
@@ -58,14 +58,16 @@ class _Handle(Generic[R]):
         return f"<{type(self).__name__} {self.id}>"
 
     def _tracker(self) -> Tracker:
-        app = self._searched_app
-        others = None if app is None else OtherQueues(app._known_queues, partial(self._move_to, app))
+        context = self._context
+        others = (
+            None if context is None else OtherQueues(context.searched_names, partial(self._move_to, context))
+        )
         return Tracker(
             self._queue, self.id, self._task.name, self._outbox, is_blocking=self._is_blocking, others=others
         )
 
-    def _move_to(self, app: App, name: str) -> sync.Queue:
-        self._queue = queue = app._queue(name)
+    def _move_to(self, context: AppContext, name: str) -> sync.Queue:
+        self._queue = queue = context.queue(name)
         return queue
 
     async def _result(self, timeout: Duration | None) -> R:

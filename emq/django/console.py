@@ -12,6 +12,7 @@ from django.http import HttpResponse
 from django.urls import NoReverseMatch, include, re_path, reverse, reverse_lazy
 from django.views.decorators.csrf import csrf_exempt
 
+from ..app.application import context_of
 from ..console.mounts.mount import Access, Mount, refuse
 from ..console.responses import HttpRequest
 from ..sync import Producer
@@ -45,7 +46,7 @@ def urls(
         ImproperlyConfigured: there is no ``app``, and that backend is not an `EmqBackend`.
     """
     mount, site = Mount(queues, name), admin.site if site is None else site
-    get_producer = _backend_producer(backend) if app is None else lambda: app._producer
+    get_producer = _backend_producer(backend) if app is None else lambda: context_of(app).producer
 
     def page(request: Any, path: str = "") -> Any:
         access = _access(request.user)

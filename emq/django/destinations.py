@@ -13,6 +13,7 @@ from ..errors import ServerRefused
 from ..queue.outgoing import Batch, Outgoing, send_calls, send_one
 from ..results import Refused
 from ..sync import Producer, Queue
+from ..sync.blocking import call_directly
 from .outbox.store import DjangoOutbox
 
 
@@ -37,12 +38,14 @@ class ToServer:
 
     def check(self, task: TaskJob) -> None:
         """Raise if a later send is already known to fail. This makes no request, once the producer has connected."""
-        queue_of(self.producer, task.job.queue)._enqueue(lambda queue: queue.conn.link.require_no_eviction())
+        call_directly(
+            queue_of(self.producer, task.job.queue), lambda queue: queue.conn.link.require_no_eviction()
+        )
 
     def send(self, task: TaskJob) -> None:
         """Send one task."""
         name, _, payload, options, _ = task.job
-        queue_of(self.producer, name)._enqueue(send_one, payload, options, attempts=task.attempts)
+        call_directly(queue_of(self.producer, name), send_one, payload, options, attempts=task.attempts)
 
     def send_all(self, tasks: Sequence[TaskJob]) -> Mapping[str, Exception]:
         """Send tasks as one batch, and return the error of each that the server has refused, by its job's id."""

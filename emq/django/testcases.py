@@ -16,6 +16,7 @@ from ..client import connect
 from ..durations import Duration
 from ..embedded.temporary import empty_process_server
 from ..errors import MalformedArgument
+from ..outbox.store import store_of
 from ..queue.dead_letter_log import task_name
 from ..queue.queue import Queue
 from ..redirection import url_in_use
@@ -63,7 +64,7 @@ def run_tasks(*apps: App, skip_delays: bool | Duration = False) -> None:
         if not isinstance(app, App):
             raise MalformedArgument(f"run_tasks takes only emq.App objects, not {app!r:.60}")
         if app.outbox is not None:
-            app.outbox._require_any_loop()
+            store_of(app.outbox).require_any_loop()
     backends = [backend for backend in task_backends.all() if isinstance(backend, EmqBackend)]
     if not (backends or apps):
         raise ImproperlyConfigured(

@@ -24,7 +24,7 @@ class SQLAlchemy(Integration):
 
     def start_worker(self, outbox: Any) -> None:
         with contextlib.suppress(EmqError):  # the relay reports it
-            for engine in outbox._engines() if outbox else ():
+            for engine in outbox.engines() if outbox else ():
                 _adapt_engine(engine)
         # Flask-SQLAlchemy shows its engines only inside an app context, which a middleware may push for each job.
         if "flask_sqlalchemy" in sys.modules:
@@ -34,7 +34,7 @@ class SQLAlchemy(Integration):
 
     def shares_one_connection(self, outbox: Any) -> bool:
         """An engine for in-memory SQLite usually gives every thread the same connection."""
-        engines, flask = [*outbox._engines()] if outbox else [], sys.modules.get("flask")
+        engines, flask = [*outbox.engines()] if outbox else [], sys.modules.get("flask")
         if flask and hasattr(flask, "has_app_context") and flask.has_app_context():
             engines += getattr(flask.current_app.extensions.get("sqlalchemy"), "engines", {}).values()
         return any(isinstance(engine.pool, sys.modules["sqlalchemy"].StaticPool) for engine in engines)

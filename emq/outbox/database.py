@@ -68,7 +68,7 @@ class Database:
             await asyncio.wait(self._closing, timeout=self._close_timeout_s)
 
     def _connect(self) -> Connection:
-        return Connection(self._store._relay_table(own_connection=True), self._store._bridge())
+        return Connection(self._store.relay_table(own_connection=True), self._store.bridge())
 
 
 class Connection:

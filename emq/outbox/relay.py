@@ -182,7 +182,7 @@ class OutboxRelay:
         await self.conn.link.require_no_eviction()
         async with self._sending, self._database.session() as connection:
             # A test keeps no row, because a real relay on the same table would take its job for lost and send it.
-            keeps_rows = self._keeps_rows and not self.store._first_due_ms()
+            keeps_rows = self._keeps_rows and not self.store.first_due_ms()
             sender = Sender(self.conn, self._receipts, connection, keeps_rows=keeps_rows)
             await sender.run()
         self._watcher.note_losses(sender.losses)

@@ -155,7 +155,7 @@ class Store(ABC):
     """An application's outbox table."""
 
     @abstractmethod
-    def _table(self, *, own_connection: bool = False) -> Table:
+    def open_table(self, *, own_connection: bool = False) -> Table:
         """Return the table, for use by one thread.
 
         Args:
@@ -163,51 +163,63 @@ class Store(ABC):
                 calling thread must then be used for nothing else.
         """
 
-    def _engines(self) -> list[Any]:
+    def engines(self) -> list[Any]:
         """Return the SQLAlchemy engines that the table is in, so that jobs can wait for their pools."""
         return []
 
-    def _first_due_ms(self) -> int:
+    def first_due_ms(self) -> int:
         """Return the due time of a new row. It is 0, except in a test; see `emq.outbox.private_rows`."""
         return test.test_due_ms if (test := redirection.current()) else 0
 
-    def _relay_table(self, *, own_connection: bool) -> Table:
+    def relay_table(self, *, own_connection: bool) -> Table:
         """Return the table as a relay sees it."""
-        table = self._table(own_connection=own_connection)
-        return cast(Table, PrivateTable(table, self._first_due_ms)) if self._first_due_ms() else table
+        table = self.open_table(own_connection=own_connection)
+        return cast(Table, PrivateTable(table, self.first_due_ms)) if self.first_due_ms() else table
 
-    def _bridge(self) -> RunBlocking | None:
+    def bridge(self) -> RunBlocking | None:
         """If the driver is async, return the function through which a table's methods must be called."""
         return None
 
-    def _query(self, operation: Callable[[Table], T]) -> T:
+    def query(self, operation: Callable[[Table], T]) -> T:
         """Run one operation in this thread."""
-        if self._bridge():
+        if self.bridge():
             raise OutboxError(
                 "the outbox has an AsyncEngine, so use task.async_handle(id) and await its methods"
             )
         return self._run(operation)
 
-    async def _aquery(self, operation: Callable[[Table], T]) -> T:
+    async def aquery(self, operation: Callable[[Table], T]) -> T:
         """Run one operation without blocking the event loop."""
         return await asyncio.to_thread(self._run, operation)
 
     def _run(self, operation: Callable[[Table], T]) -> T:
-        with contextlib.closing(self._table()) as table:
+        with contextlib.closing(self.open_table()) as table:
             return operation(table)
 
 
-class AppOutbox(Store):
-    """The outbox of an `emq.App`, whose callers pass their transaction."""
+class AppStore(Store):
+    """The outbox table of an `emq.App`, whose callers pass their transaction."""
 
     @abstractmethod
-    def _insert(self, transaction: Any, rows: Sequence[dict[str, Any]], producer: Producer) -> None:
+    def insert(self, transaction: Any, rows: Sequence[dict[str, Any]], producer: Producer) -> None:
         """Add rows in the caller's transaction, and arrange for ``producer`` to wake a relay after its commit."""
 
     @abstractmethod
-    async def _ainsert(self, transaction: Any, rows: Sequence[dict[str, Any]], producer: Producer) -> None:
-        """Like `_insert`, for an async transaction."""
+    async def ainsert(self, transaction: Any, rows: Sequence[dict[str, Any]], producer: Producer) -> None:
+        """Like `insert`, for an async transaction."""
 
     @abstractmethod
-    def _require_any_loop(self) -> None:
+    def require_any_loop(self) -> None:
         """Raise ``OutboxError`` unless a test's worker can use the database on an event loop of its own."""
+
+
+class AppOutbox:
+    """What a user passes to `emq.App` as its outbox. It keeps the methods of its store out of the user's sight."""
+
+    def __init__(self, store: AppStore) -> None:
+        self._store = store
+
+
+def store_of(outbox: AppOutbox) -> AppStore:
+    """Return the store of an app's outbox."""
+    return outbox._store

@@ -236,7 +236,7 @@ class Tracker:
     async def _query(self, operation: Callable[[Table], T]) -> T:
         store = cast("Store", self._store)
         with database_errors():
-            return store._query(operation) if self._is_blocking else await store._aquery(operation)
+            return store.query(operation) if self._is_blocking else await store.aquery(operation)
 
     async def _sleep(self, seconds: float) -> None:
         if self._is_blocking:

@@ -42,19 +42,6 @@ class Blocking(Generic[Target_co]):
         thread = self._producer.line()
         return thread.run(self._run(thread, operation))
 
-    def _enqueue(
-        self: Blocking[Target],
-        operation: Callable[Concatenate[Target, P], Coroutine[Any, Any, T]],
-        /,
-        *args: P.args,
-        **kwargs: P.kwargs,
-    ) -> T:
-        """Like `call`, for an operation that only enqueues one job, and can therefore run in this thread."""
-        direct: Any = self._producer.line().direct
-        if direct is None:
-            return self.call(lambda target: operation(target, *args, **kwargs))
-        return run_now(operation(self._resolve(direct), *args, **kwargs))
-
     @watched
     async def acall(self, operation: Callable[[Target_co], Awaitable[T]]) -> T:
         """Like `call`, but await it on any event loop."""
@@ -86,6 +73,20 @@ class _ConnectingQueue:
         return await self._resolve(await self._thread.conn()).enqueue_many(items)
 
 
+def call_directly(
+    target: Blocking[Target],
+    operation: Callable[Concatenate[Target, P], Coroutine[Any, Any, T]],
+    /,
+    *args: P.args,
+    **kwargs: P.kwargs,
+) -> T:
+    """Like `Blocking.call`, for an operation that only enqueues one job, and can therefore run in this thread."""
+    direct: Any = target._producer.line().direct
+    if direct is None:
+        return target.call(lambda side: operation(side, *args, **kwargs))
+    return run_now(operation(target._resolve(direct), *args, **kwargs))
+
+
 def blocking(
     method: Callable[Concatenate[Target, P], Coroutine[Any, Any, T]],
 ) -> Callable[Concatenate[Blocking[Target], P], T]:
@@ -107,7 +108,7 @@ def enqueueing(
 
     @functools.wraps(method)
     def call(self: Blocking[Target], /, *args: P.args, **kwargs: P.kwargs) -> T:
-        return self._enqueue(method, *args, **kwargs)
+        return call_directly(self, method, *args, **kwargs)
 
     return call
 

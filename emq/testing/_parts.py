@@ -147,5 +147,5 @@ class _PooledDatabase(Database):
 
     def _connect(self) -> Connection:
         return Connection(
-            self._store._relay_table(own_connection=False), self._store._bridge() or self._run_blocking
+            self._store.relay_table(own_connection=False), self._store.bridge() or self._run_blocking
         )

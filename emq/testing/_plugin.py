@@ -12,6 +12,7 @@ from ..app.application import App
 from ..client import connect
 from ..embedded.temporary import empty_process_server
 from ..monitoring.stats import WorkerStats
+from ..outbox.store import store_of
 from ..queue.connector import Connector
 from ..worker.tasks.app_workload import tasks
 from ._isolator import Isolator, redirecting_all_to
@@ -68,7 +69,7 @@ def emq_worker(emq_server: str) -> Iterator[Callable[..., WorkerStats]]:
         async def work(conn: Connector) -> WorkerStats:
             if isinstance(queue, App):
                 if queue.outbox is not None:
-                    queue.outbox._require_any_loop()
+                    store_of(queue.outbox).require_any_loop()
                 return await run_queues([*map(conn.queue, queue.queue_names)], tasks(queue), **kwargs)
             return await run_until_empty(
                 conn.queue(queue if isinstance(queue, str) else queue.name), *args, **kwargs

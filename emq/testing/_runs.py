@@ -10,6 +10,7 @@ from dataclasses import astuple, replace
 from functools import partial
 from typing import Any
 
+from ..app.application import context_of
 from ..backoff import fixed
 from ..durations import Duration
 from ..errors import Died, LeaseLost
@@ -52,7 +53,7 @@ async def run_queues(
 
     async def find_chosen_queues() -> list[Turn]:
         """Return the turns of newly chosen queues, except those that only earlier tests used."""
-        chosen = {name for app in Workload.of(handler).apps for name in app._chosen_queues} - names
+        chosen = {name for app in Workload.of(handler).apps for name in context_of(app).chosen_names} - names
         found = [
             queue for queue in map(queues[0].conn.queue, sorted(chosen)) if any(astuple(await queue.counts()))
         ]

@@ -16,6 +16,7 @@ from shop_emq import enqueue, outbox
 
 import emq
 from emq.outbox.relay import PATROL_INTERVAL_S, POLL_INTERVAL_S, OutboxRelay
+from emq.outbox.store import store_of
 from emq.outbox.watcher import ENDS_INTERVAL_S
 
 _COPY_FIRST_ROW = sa.text(
@@ -44,7 +45,7 @@ async def fill(rows: int) -> float:
 async def _relay() -> AsyncIterator[OutboxRelay]:
     """Yield a relay that has connected, and acts only when it is called."""
     async with emq.connect(URL) as conn:
-        relay = OutboxRelay(outbox, conn, ["default"])
+        relay = OutboxRelay(store_of(outbox), conn, ["default"])
         await relay.metrics()
         yield relay
         await relay._stop()

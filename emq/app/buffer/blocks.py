@@ -12,12 +12,11 @@ from ...errors import Closed, EmqError
 from ...integration import check_send
 from ...support.background import call_on
 from ...sync.loop_thread import OWN_THREAD_MESSAGE
+from ..call import require_direct_call
 from ..celery_hints import getattr_with
-from ..prepared import PreparedCall, require_direct_call, task_name
+from ..context import AppContext
+from ..prepared import PreparedCall
 from .pending import Goal, PendingCalls
-
-if TYPE_CHECKING:
-    from ..application import App
 
 
 class SyncBuffer:
@@ -26,8 +25,8 @@ class SyncBuffer:
     Threads may share it. See `App.buffer`.
     """
 
-    def __init__(self, app: App, pending: PendingCalls) -> None:
-        self._app = app
+    def __init__(self, context: AppContext, pending: PendingCalls) -> None:
+        self._context = context
         self._pending = pending
 
     def __repr__(self) -> str:
@@ -44,8 +43,8 @@ class SyncBuffer:
             MalformedArgument: this is not a prepared call of the buffer's app, or it has a ``transaction``.
             Closed: the block has ended, or this process was forked inside it.
         """
-        require_direct_call(self._app, call, "a buffer")
-        check_send(task_name(call))
+        call = require_direct_call(self._context, call, "a buffer")
+        check_send(call.route.task.name)
         if self._pending.add(call):
             _block(self._pending, self._pending.has_room)
             self._pending.raise_if_stopped()
@@ -64,8 +63,8 @@ class SyncBuffer:
 class Buffer:
     """Like `SyncBuffer`, without blocking the event loop. ``async with app.buffer()`` yields one."""
 
-    def __init__(self, app: App, pending: PendingCalls) -> None:
-        self._app = app
+    def __init__(self, context: AppContext, pending: PendingCalls) -> None:
+        self._context = context
         self._pending = pending
 
     def __repr__(self) -> str:
@@ -76,7 +75,7 @@ class Buffer:
 
         The call is taken before the result is awaited, so a forgotten or cancelled ``await`` does not lose it.
         """
-        require_direct_call(self._app, call, "a buffer")
+        call = require_direct_call(self._context, call, "a buffer")
         return _Room(self._pending) if self._pending.add(call) else _HAS_ROOM
 
     async def flush(self) -> None:
@@ -88,8 +87,8 @@ class Buffer:
 class BufferBlock:
     """What `App.buffer` returns. It has no ``add``, because only the end of a block ensures that the calls land."""
 
-    def __init__(self, app: App, pending: PendingCalls) -> None:
-        self._app = app
+    def __init__(self, context: AppContext, pending: PendingCalls) -> None:
+        self._context = context
         self._pending = pending
         self._was_entered = False
 
@@ -103,11 +102,11 @@ class BufferBlock:
 
     def __enter__(self) -> SyncBuffer:
         self._enter_once()
-        return SyncBuffer(self._app, self._pending)
+        return SyncBuffer(self._context, self._pending)
 
     async def __aenter__(self) -> Buffer:
         self._enter_once()
-        return Buffer(self._app, self._pending)
+        return Buffer(self._context, self._pending)
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None

@@ -13,7 +13,7 @@ from ...queue.outgoing import RESEND_WITHIN_S, Batch, batch_refusal, send_batch
 from ...queue.resending import send_until_landed
 from ...results import DUPLICATE, Refused, Verdict
 from ...support.clock import now
-from ..prepared import PreparedCall, as_batch, has_single_attempt
+from ..call import Call, as_batch
 
 
 class Burst:
@@ -27,9 +27,7 @@ class Burst:
         refusals: the server's latest refusal of each call that has not landed since, by the call's id.
     """
 
-    def __init__(
-        self, calls: Sequence[PreparedCall[Any]], connect: Callable[[], Awaitable[Connector]]
-    ) -> None:
+    def __init__(self, calls: Sequence[Call[Any]], connect: Callable[[], Awaitable[Connector]]) -> None:
         self.refusals: dict[str, Refused] = {}
         self._calls = calls
         self._connect = connect
@@ -38,7 +36,7 @@ class Burst:
         self._uncertain_since: dict[str, float] = {}
 
     @property
-    def remaining_calls(self) -> list[PreparedCall[Any]]:
+    def remaining_calls(self) -> list[Call[Any]]:
         """The calls that must still be sent, in order."""
         finished_ids = self._landed_ids | self._superseded_ids
         return [call for call in self._calls if call.id not in finished_ids]
@@ -61,7 +59,7 @@ class Burst:
             index = [*map(type, verdicts)].index(Refused)
             raise batch_refusal([self._calls[index].id], [verdicts[index]])
 
-    async def enqueue_many(self, calls: Sequence[PreparedCall[Any]], /) -> list[Verdict]:
+    async def enqueue_many(self, calls: Sequence[Call[Any]], /) -> list[Verdict]:
         """Make one attempt to send these calls, for `send_until_landed`, and return a verdict for each."""
         if not (superseded := self._superseded_ids.copy()):
             return await self._attempt(calls)
@@ -75,7 +73,7 @@ class Burst:
         except Uncertain as error:
             raise Uncertain(error.cause, verdicts=for_all_calls(error.verdicts)) from error
 
-    async def _attempt(self, calls: Sequence[PreparedCall[Any]]) -> list[Verdict]:
+    async def _attempt(self, calls: Sequence[Call[Any]]) -> list[Verdict]:
         """Send the calls part by part, and stop after a part that has not landed, so that no call overtakes it."""
         batch, verdicts = as_batch(calls), list[Verdict]()
         for part in ordered_parts(batch) if calls else ():
@@ -98,7 +96,7 @@ class Burst:
                 return verdicts + [blocker] * (len(calls) - len(verdicts))
         return verdicts
 
-    async def _send(self, calls: Sequence[PreparedCall[Any]], batch: Batch) -> Sequence[Verdict]:
+    async def _send(self, calls: Sequence[Call[Any]], batch: Batch) -> Sequence[Verdict]:
         conn = await self._connect()
         await conn.link.require_no_eviction()
         self._require_safe_resend(calls)
@@ -119,10 +117,10 @@ class Burst:
             self._superseded_ids |= superseded_ids(batch)
         return verdicts
 
-    def _require_safe_resend(self, calls: Sequence[PreparedCall[Any]]) -> None:
+    def _require_safe_resend(self, calls: Sequence[Call[Any]]) -> None:
         for call in calls if self._uncertain_since else ():
             sent_at = self._uncertain_since.get(call.id)
-            if sent_at is not None and now() - sent_at >= RESEND_WITHIN_S and has_single_attempt(call):
+            if sent_at is not None and now() - sent_at >= RESEND_WITHIN_S and call.has_single_attempt():
                 raise EmqError(
                     f"job {call.id} has a single attempt and may have been enqueued {RESEND_WITHIN_S:g} s ago, "
                     "so a resend could run it twice"

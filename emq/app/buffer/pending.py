@@ -16,7 +16,7 @@ from ...errors import Closed, EmqError, NotLanded, NotSent, Uncertain, reason_of
 from ...support.interrupts import reraise_if_interrupt
 from ...sync import Producer
 from ...sync.loop_thread import CLOSED_MESSAGE, LoopThread
-from ..prepared import PreparedCall, payload_bytes
+from ..call import Call
 from .burst import Burst, cause_text
 
 MAX_CALLS, MAX_BYTES = 2_000, 16 << 20
@@ -48,7 +48,7 @@ class PendingCalls:
         self._within_s = within_s
         self._pid = os.getpid()
         self._lock = RLock()
-        self._calls_and_sizes: deque[tuple[PreparedCall[Any], int]] = deque()
+        self._calls_and_sizes: deque[tuple[Call[Any], int]] = deque()
         self._bytes = 0
         self._landed_count = 0
         self._waiters: list[tuple[Goal, Callable[[], object]]] = []
@@ -75,7 +75,7 @@ class PendingCalls:
         """Whether the caller is running in the thread that is sending the calls."""
         return (thread := self._thread) is not None and thread.is_current
 
-    def add(self, call: PreparedCall[Any]) -> bool:
+    def add(self, call: Call[Any]) -> bool:
         """Take a call, and return whether the buffer is full now.
 
         Raises:
@@ -83,7 +83,7 @@ class PendingCalls:
             NotLanded: the buffer has stopped. The error's calls end with this one.
         """
         self._require_own_process()
-        size = payload_bytes(call)
+        size = call.size()
         with self._lock:
             if self._failure is not None:
                 raise self._error(self._failure, call)
@@ -179,7 +179,7 @@ class PendingCalls:
 
     def _next_burst(self, thread: LoopThread) -> Burst | None:
         """Begin a burst with the oldest calls. If there are none, note that the task is ending, and return ``None``."""
-        calls, room = list[PreparedCall[Any]](), BURST_BYTES
+        calls, room = list[Call[Any]](), BURST_BYTES
         with self._lock:
             for call, size in self._calls_and_sizes:
                 room -= size
@@ -237,7 +237,7 @@ class PendingCalls:
             )
         return reason_of(failure)
 
-    def _error(self, failure: BaseException, *later_calls: PreparedCall[Any]) -> NotLanded:
+    def _error(self, failure: BaseException, *later_calls: Call[Any]) -> NotLanded:
         """Return the error of a stopped buffer, whose calls no longer change."""
         burst, unsent_calls = self._burst, [call for call, _ in self._calls_and_sizes][self._burst_count :]
         calls = [*(burst.remaining_calls if burst else ()), *unsent_calls, *later_calls]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
+from ...app.application import context_of
 from ..responses import HttpRequest, HttpResponse
 from .mount import AccessCheck, Mount, refuse, require_access_check
 
@@ -46,7 +47,7 @@ def blueprint(
         form = request.form.to_dict(flat=False) if request.method == "POST" else None
         prefix = (request.script_root + request.path).removesuffix(path)
         http = HttpRequest("/" + path, request.query_string.decode(errors="replace"), headers, form, prefix)
-        thread = app._producer.line()
+        thread = context_of(app).producer.line()
         return thread.run(mount.answer(thread, granted, http))
 
     @routes.route("/", methods=["GET", "POST"])

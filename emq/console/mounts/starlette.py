@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from http import HTTPStatus
 from typing import TYPE_CHECKING, Any
 
+from ...app.application import context_of
 from ...http.budget import Refusal
 from ...support.background import is_async
 from ..forms import parse_form
@@ -54,7 +55,7 @@ def asgi(
             request.scope["query_string"].decode(errors="replace"),
         )
         http = HttpRequest(path, query, request.headers, form, request.scope.get("root_path", ""))
-        thread = app._producer.line()
+        thread = context_of(app).producer.line()
         return await thread.arun(mount.answer(thread, granted, http))
 
     async def endpoint(request: Any) -> Response:

@@ -46,19 +46,19 @@ class DjangoOutbox(Store):
         """Add a job in the current transaction, and wake a relay after its commit."""
         warn_if_unsupported(connections[self.database].vendor)
         with _rows(self.database) as rows:
-            rows.create(**new_row(job) | {"due_ms": self._first_due_ms()})
+            rows.create(**new_row(job) | {"due_ms": self.first_due_ms()})
         if transaction.get_autocommit(self.database) or connections[self.database].in_atomic_block:
             transaction.on_commit(lambda: wake(producer, [job.queue]), self.database)
 
     def find(self, job_id: str) -> Row | None:
         """Return a job's row. The caller sees the rows of its own transaction too."""
-        return self._table().first("job_id", job_id)
+        return self.open_table().first("job_id", job_id)
 
-    def _first_due_ms(self) -> int:
+    def first_due_ms(self) -> int:
         """All tests share one due time, because Django resets the table between them, and keeps a class's test data."""
         return test.session_due_ms if (test := redirection.current()) else 0
 
-    def _table(self, *, own_connection: bool = False) -> Table:
+    def open_table(self, *, own_connection: bool = False) -> Table:
         return _Table(self.database, own_connection)
 
 

@@ -7,16 +7,17 @@ from types import ModuleType
 from typing import Any, TypeVar
 
 from ...app.app_task import AppTask
-from ...app.application import App, check_app
+from ...app.application import App, check_app, context_of
 from ...app.batch_task import BatchTask, require_own_queue
 from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
-from ...outbox.store import RunBlocking, Store
+from ...outbox.store import RunBlocking, Store, store_of
 from ...queue.declarations import Declarations
 from ...queue.priorities import APP_RANKS
 from ...queue.projects import Project
 from ...queue.queue import Queue
 from ...results import WAIT_FOR_WORKER
+from ...support.stamps import with_stamp
 from ...support.wrappers import wrapper_above
 from ..workload import Workload
 from .batch_runner import BatchRunner
@@ -89,7 +90,7 @@ class AppWorkload(TaskWorkload):
                 self.add(Runner(task, task.app.middleware, in_test_thread))
 
     def other_queues(self) -> Collection[str]:
-        return {name for app in self.apps for name in (*app._queues, *app._chosen_queues)}
+        return {name for app in self.apps for name in context_of(app).used_names()}
 
     def refusal_of_queue(self, queue: str) -> str | None:
         return _first_refusal(task for task in self._tasks if task.queue_name == queue)
@@ -102,14 +103,16 @@ class AppWorkload(TaskWorkload):
         # A queue without tasks is being drained, and its jobs must keep their limits.
         declared = [limit for task in own_tasks or self._tasks for limit in task.options.limits()]
         declared += [
-            task.options.schedule(task._encode((), {})) for task in own_tasks if task.options.is_periodic
+            task.options.schedule(with_stamp(task.payload(), context_of(task.app).stamp))
+            for task in own_tasks
+            if task.options.is_periodic
         ]
         return Declarations(queue, declared, self.project)
 
     def outbox(self) -> Store | None:
         for app in self.apps:
             check_app(app)
-        return _shared("outbox", {app.outbox for app in self.apps})
+        return _shared("outbox", {None if app.outbox is None else store_of(app.outbox) for app in self.apps})
 
     async def close(self) -> None:
         await self._processes.close()
@@ -146,7 +149,7 @@ def _project_of(tasks: Sequence[AppTask[..., ..., Any]]) -> Project | None:
     """Return the project of the tasks' apps, or ``None`` if an app was created outside any module."""
     names: dict[str, list[str]] = {}
     for task in tasks:
-        names.setdefault(task._stamp, []).append(task.name)
+        names.setdefault(context_of(task.app).stamp, []).append(task.name)
     return Project(lambda: [*names], names) if names and all(names) else None
 
 

@@ -15,6 +15,7 @@ from sqlalchemy.ext.asyncio import create_async_engine
 
 import emq
 from emq.outbox.relay import OutboxRelay
+from emq.outbox.store import store_of
 from tests.emq.django.in_process import DATABASE, django_handler, django_project, django_task, in_view
 
 OPENERS = {
@@ -90,8 +91,8 @@ class AppShop(Shop):
     def __init__(self, database_url: str, queue_url: str, queue: str) -> None:
         super().__init__(database_url, queue)
         self.orders = sa.Table("orders", self.metadata, sa.Column("id", sa.Integer, primary_key=True))
-        self.store = emq.sqlalchemy.Outbox(self.engine, self.metadata)
-        self.app, self.table = emq.App(queue_url, outbox=self.store), self.store.table
+        outbox = emq.sqlalchemy.Outbox(self.engine, self.metadata)
+        self.app, self.store, self.table = emq.App(queue_url, outbox=outbox), store_of(outbox), outbox.table
         self.metadata.create_all(self.engine)
         self.callback(lambda: self.app._producer.close())
 
@@ -126,7 +127,8 @@ class AppShop(Shop):
         engine = sa.create_engine(url, **options)
         self.callback(engine.dispose)
         self.callback(engine.pool.dispose)  # connections return to this pool even if a test has replaced it
-        self.app.outbox = self.store = emq.sqlalchemy.Outbox(engine, self.metadata)
+        self.app.outbox = emq.sqlalchemy.Outbox(engine, self.metadata)
+        self.store = store_of(self.app.outbox)
         return engine
 
     def exhaust_pool(self) -> None:
@@ -164,7 +166,8 @@ class AsyncShop(AppShop):
         engine = create_async_engine(
             url.set(drivername=driver).difference_update_query(["options"]), **options
         )
-        self.app.outbox = self.store = emq.sqlalchemy.Outbox(engine, self.metadata)
+        self.app.outbox = emq.sqlalchemy.Outbox(engine, self.metadata)
+        self.store = store_of(self.app.outbox)
         return engine
 
 

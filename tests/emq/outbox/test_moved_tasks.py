@@ -16,7 +16,7 @@ def move(shop):
     """Return a function that declares the shop's task in another queue of a new app."""
 
     def move(url: str, *named: str):
-        app = emq.App(url, outbox=shop.store)
+        app = emq.App(url, outbox=shop.app.outbox)
         shop.callback(app._producer.close)
         for name in named:
             app.queue(name)

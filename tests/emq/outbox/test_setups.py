@@ -46,11 +46,11 @@ async def test_the_job_of_a_tenant_goes_to_the_table_that_workers_read(shop, con
 async def test_an_outbox_that_the_lifespan_assigns_is_relayed(shop, valkey_url, keys):
     @contextlib.asynccontextmanager
     async def lifespan():
-        shop.app.outbox = shop.store
+        shop.app.outbox = outbox
         yield
 
     handle = shop.commit("order")
-    shop.app.outbox, shop.app.lifespan = None, lifespan
+    outbox, shop.app.outbox, shop.app.lifespan = shop.app.outbox, None, lifespan
 
     async with emq.connect(valkey_url, remember_ms=0) as conn:
         await shop.work(conn)

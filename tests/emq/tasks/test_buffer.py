@@ -6,12 +6,14 @@ import asyncio
 import pickle
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from datetime import timedelta
 
 import pytest
 
 import emq
 from emq.app.buffer import burst, pending
+from emq.app.call import Call
 from tests.emq.tasks.buffers import Shop
 from tests.support import accounts
 from tests.support.log_events import records
@@ -237,7 +239,7 @@ async def test_a_cancellation_waits_briefly_and_logs_the_remaining_calls(
 
 def test_add_refuses_anything_but_a_direct_call_of_its_app(shop, valkey_url):
     foreign = emq.App(valkey_url).task(name="other")(lambda: None).prepare()
-    transactional = emq.PreparedCall(shop.record, "{}", shop.record._options, transaction=object())
+    transactional = Call(replace(shop.record._route, transaction=object()), (0,), {})
     with shop.app.buffer() as buffer:
         for wrong in (foreign, transactional, shop.record, shop.calls(1)):
             with pytest.raises(emq.MalformedArgument):

@@ -11,7 +11,7 @@ import pytest
 
 import emq
 from emq.app.buffer import burst, pending
-from emq.app.prepared import as_batch
+from emq.app.call import as_batch
 from emq.queue.ordering import ordered_parts
 from emq.queue.outgoing import RESEND_WITHIN_S, Batch, send_batch
 from tests.emq.core.makers import load_scripts

@@ -80,4 +80,4 @@ def test_a_limited_task_refuses_every_queue_but_its_own(limits):
 
     with pytest.raises(emq.MalformedArgument, match=f"its {min(limits)} holds only in queue default"):
         task.using(queue="urgent")
-    assert task.using(queue="default").prepare()._outgoing().options.lane == task.options.lane
+    assert task.using(queue="default").prepare().outgoing().options.lane == task.options.lane

@@ -47,11 +47,11 @@ async def report(job: emq.HeldJob, note: str = "") -> tuple[str | None, str | No
 )
 def test_a_name_means_its_group_and_survives_the_payload_and_the_command_line(lane, name):
     group = emq.group("LAN", name)
-    payload = report.using(lane=lane).prepare("note")._payload.encode()
+    payload = report.using(lane=lane).prepare("note").payload.encode()
 
     assert resolve(lane) == (group, name)
     assert (read_name(group, payload), json.loads(payload)["arguments"]) == (name, {"note": "note"})
-    assert (task_name(payload, strict=True), read_stamp(payload)) == ("report", app._stamp)
+    assert (task_name(payload, strict=True), read_stamp(payload)) == ("report", app._context.stamp)
     assert lane_id(parse_lane(spell_lane(group, name))) == group
 
 
@@ -86,7 +86,7 @@ def test_using_refuses_what_cannot_be_shown_or_typed(lane):
 def test_a_group_id_keeps_its_meaning_and_its_payload(group):
     call = report.using(lane=group).prepare()
 
-    assert (call._options.lane, call._payload) == (group, report.prepare()._payload)
+    assert (call.route.options.lane, call.payload) == (group, report.prepare().payload)
 
 
 def test_every_way_to_enqueue_carries_the_name(emq_worker):
@@ -122,7 +122,7 @@ async def test_an_async_enqueue_carries_the_name(default_queue):
 
 
 def test_an_outbox_row_has_the_name_in_its_payload_and_the_id_in_its_options():
-    values = new_row(report.using(lane="acme").prepare()._outgoing())
+    values = new_row(report.using(lane="acme").prepare().outgoing())
 
     job = Row(1, values["job_id"], "default", 0, None, None, values["payload"], values["options"]).job(0)
 

@@ -204,7 +204,7 @@ def test_a_long_chain_needs_no_recursion(emq_worker):
 
 def test_a_prepared_call_is_an_ordinary_job_on_the_wire(emq_worker, monkeypatch):
     call = send.prepare("a@example.org")
-    monkeypatch.setattr("emq.app.prepared.with_trace", lambda payload: payload[:-1] + ',"trace":{"a":"b"}}')
+    monkeypatch.setattr("emq.app.call.with_trace", lambda payload: payload[:-1] + ',"trace":{"a":"b"}}')
     flow = count.prepare().after(call)
     flow.enqueue()
 

@@ -13,6 +13,7 @@ import sqlalchemy as sa
 from sqlalchemy import orm
 
 import emq
+from emq.outbox.store import store_of
 from emq.sqlalchemy import transactions
 from tests.faults.outbox.crashes import reach
 from tests.faults.outbox.database import orders, seats
@@ -173,7 +174,8 @@ def _between(before: str, function: Callable[..., None], after: str | None = Non
 
 
 def main(seed: str) -> None:
-    app.outbox._insert = _between("before the insert", app.outbox._insert)
+    store = store_of(app.outbox)
+    store.insert = _between("before the insert", store.insert)
     engine.dialect.do_commit = _between("before the commit", engine.dialect.do_commit, "after the commit")
     transactions.wake = _between("before the wake", transactions.wake)
     kinds = KINDS | (POSTGRES_KINDS if engine.name == "postgresql" else {})

@@ -1,0 +1,47 @@
+"""`Route`: what the calls that one sender makes have in common."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from .. import sync
+from ..queue.lane_names import with_name
+from ..queue.send_options import SendOptions
+from ..support.stamps import with_stamp
+from ..support.trace_context import with_trace
+from .context import AppContext
+
+if TYPE_CHECKING:
+    from .app_task import AppTask
+
+
+@dataclass(slots=True, eq=False)
+class Route:
+    """A task, with the options that were passed to `emq.AppTask.using`."""
+
+    task: AppTask[..., ..., Any]
+    context: AppContext
+    options: SendOptions
+    transaction: object = None
+    chosen_queue: str | None = None
+    lane_name: str = ""
+
+    @property
+    def queue_name(self) -> str:
+        """The name of the queue that receives the calls."""
+        return self.chosen_queue or self.task.queue_name
+
+    def queue(self) -> sync.Queue:
+        """Return the queue that receives the calls."""
+        return self.context.queue(self.chosen_queue or self.task.queue_name)
+
+    def encode(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
+        """Return the payload of a call with its lane's name, but without a stamp or a trace context."""
+        payload = self.task.arguments.encode(args, kwargs)
+        return with_name(payload, self.lane_name) if self.lane_name else payload
+
+    def payload(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
+        """Return the payload of a call, with its lane's name, the app's stamp and the current trace context."""
+        return with_trace(with_stamp(self.encode(args, kwargs), self.context.stamp))
