@@ -27,7 +27,7 @@ APP, DJANGO = roster.APP, replace(roster.DJANGO_WITH_LOG, name=roster.DJANGO.nam
 PEERS = tuple(
     replace(peer, worker=peer.worker.replace(" 8", f" {THREADS}"))
     for peer in roster.CONTENDERS
-    if peer.key in ("dramatiq", "huey", "celery")
+    if peer.key in ("cauli", "dramatiq", "huey", "celery")
 )
 
 _MIN_JOBS = 100
@@ -46,7 +46,7 @@ class Plan:
 
     contenders: Sequence[Contender] = (APP, DJANGO, *PEERS)
     rounds: int = 5
-    seconds: float = 1.2
+    seconds: float = 2.0
     pickups: int = 15
 
 

@@ -28,6 +28,9 @@ from tests.support.servers import Kind
 SCRIPT_FLOOR, LIST_FLOOR = "Floor: emq's scripts", "Floor: `LPUSH` and `BLPOP`"
 
 _MIN_JOBS = 100
+# The fastest workers drain ten times as fast as their producers enqueue. On a backlog of only a few thousand jobs,
+# their start-up would hide a third of their rate.
+_MAX_FILL_FACTOR = 10
 _FLOOR_CALLS_PER_S = 10_000
 _SETTLE_S = 0.2  # lets a worker finish acknowledging its backlog before it counts as idle
 
@@ -37,7 +40,8 @@ class Plan:
     """What to measure, and for how long.
 
     Attributes:
-        seconds: the target length of one enqueue run or drain. Filling the queue for a drain may take twice as long.
+        seconds: the target length of one enqueue run or drain. Filling the queue for a drain may take up to
+            `_MAX_FILL_FACTOR` times as long.
         pickups: the number of jobs sent to the idle worker in each run.
     """
 
@@ -68,9 +72,11 @@ class Runner:
         await self._fill()  # the first call also connects
         enqueue_rate = await self._enqueue_rate(_MIN_JOBS)
         self.backlog = max(_MIN_JOBS, round(enqueue_rate * plan.seconds / 5))
-        await self._fill()
-        async with self.worker.draining(self.backlog) as (drain_rate, _):
-            self.backlog = max(_MIN_JOBS, round(min(drain_rate, 2 * enqueue_rate) * plan.seconds))
+        for _ in range(2):  # the first backlog is so short that it understates a fast worker's rate
+            await self._fill()
+            async with self.worker.draining(self.backlog) as (drain_rate, _):
+                rate = min(drain_rate, _MAX_FILL_FACTOR * enqueue_rate)
+                self.backlog = max(_MIN_JOBS, round(rate * plan.seconds))
 
     async def run(self, plan: Plan) -> Raw:
         """Drain a backlog, send single jobs to the idle worker, and then enqueue without a worker."""
@@ -88,6 +94,9 @@ class Runner:
         }
 
     async def _fill(self) -> float:
+        await asyncio.sleep(
+            _SETTLE_S
+        )  # otherwise the last worker's blocking reads could take some of the jobs
         empty_server(self.url)
         return await self.producer.seconds("fill", self.backlog)
 

@@ -66,6 +66,15 @@ CONTENDERS = (
     DJANGO,
     DJANGO_WITH_LOG,
     Contender(
+        "cauli",
+        "cauli",
+        "cauli",
+        "app_cauli",
+        "work_cauli --app app_cauli:app --queues default --procs 1 --io-threads 8 --log-level warn",
+        "8 threads",
+        "runs again",
+    ),
+    Contender(
         "mayu",
         "mayu",
         "mayu",

@@ -16,7 +16,7 @@ from bench.peers.installing import INSTALL_ROOT, NotInstalled, Program, install
 from bench.peers.roster import EMQ, Peer
 from bench.records import Raw
 
-JOBS = 20_000
+JOBS = 60_000
 LEASES = 1_000
 PAYLOAD = b"x" * 100
 

@@ -225,7 +225,10 @@ def make_certificate(folder: Path, host: str = "IP:127.0.0.1") -> tuple[Path, Pa
     subprocess.run(
         [
             "openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1", "-subj", "/CN=emq test",
-            "-addext", f"subjectAltName={host}", "-keyout", str(key), "-out", str(certificate),
+            "-addext", f"subjectAltName={host}",
+            # Clients that use rustls refuse a server whose own certificate is that of an authority.
+            "-addext", "basicConstraints=critical,CA:FALSE",
+            "-keyout", str(key), "-out", str(certificate),
         ],
         check=True, capture_output=True,
     )  # fmt: skip
