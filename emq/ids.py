@@ -480,4 +480,4 @@ def _change_nodes() -> None:
     global _process_lock
     _process_lock = threading.RLock()
     for minter in list(_minters):
-        minter._forked()
+        minter._forked()  # noqa: SLF001

@@ -395,7 +395,7 @@ class App:
 
 def context_of(app: App) -> AppContext:
     """Return an app's context. This is a function, so that the context is no part of `App`'s interface."""
-    return app._context
+    return app._context  # noqa: SLF001
 
 
 def check_app(app: App) -> None:

@@ -44,7 +44,7 @@ class AppContext:
     def set_url(self, url: str | None) -> None:
         """Change the server. Raise `emq.EmqError` if another one is already in use."""
         new_url = application_url(url)
-        if new_url != self.url and "producer" in vars(self) and not self.producer._point_at(new_url):
+        if new_url != self.url and "producer" in vars(self) and not self.producer._point_at(new_url):  # noqa: SLF001
             raise EmqError(
                 f"url must be set before the app's first use, but it already uses {self.producer.address}; "
                 "set it earlier, or move the enqueue out of the import"

@@ -90,7 +90,7 @@ class Wire(asyncio.Protocol):
     """
 
     def __init__(self, connection: AbstractConnection) -> None:
-        writer = connection._writer
+        writer = connection._writer  # noqa: SLF001
         assert writer is not None, "the connection must be open"  # noqa: S101
         self.connection = connection
         self._loop = asyncio.get_running_loop()

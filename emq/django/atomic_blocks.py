@@ -28,7 +28,7 @@ def will_commit(connection: Any) -> bool:
 
 
 def _belongs_to_test(block: Any) -> bool:
-    return block._from_testcase or block in fixture_blocks
+    return block._from_testcase or block in fixture_blocks  # noqa: SLF001
 
 
 class AtomicGuard(Integration):

@@ -52,7 +52,7 @@ class TaskResult(base.TaskResult):  # type: ignore[misc]
             NotSent, Uncertain: the queue server is unavailable. Repeat the call.
         """
         if not self._is_cancelled:  # the server has no record of a task that was cancelled before it was sent
-            self.task.get_backend()._cancel(ResultId.parse(self.id))
+            self.task.get_backend()._cancel(ResultId.parse(self.id))  # noqa: SLF001
             object.__setattr__(self, "_is_cancelled", True)
 
     cancel.alters_data = True  # type: ignore[attr-defined]

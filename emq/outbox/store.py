@@ -222,4 +222,4 @@ class AppOutbox:
 
 def store_of(outbox: AppOutbox) -> AppStore:
     """Return the store of an app's outbox."""
-    return outbox._store
+    return outbox._store  # noqa: SLF001

@@ -81,10 +81,10 @@ def call_directly(
     **kwargs: P.kwargs,
 ) -> T:
     """Like `Blocking.call`, for an operation that only enqueues one job, and can therefore run in this thread."""
-    direct: Any = target._producer.line().direct
+    direct: Any = target._producer.line().direct  # noqa: SLF001
     if direct is None:
         return target.call(lambda side: operation(side, *args, **kwargs))
-    return run_now(operation(target._resolve(direct), *args, **kwargs))
+    return run_now(operation(target._resolve(direct), *args, **kwargs))  # noqa: SLF001
 
 
 def blocking(

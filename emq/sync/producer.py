@@ -122,4 +122,4 @@ _producers: weakref.WeakSet[Producer] = weakref.WeakSet()
 @after_fork
 def _forget_threads() -> None:
     for producer in list(_producers):
-        producer._forked()
+        producer._forked()  # noqa: SLF001
