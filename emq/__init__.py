@@ -109,6 +109,7 @@ if TYPE_CHECKING:
     from .monitoring.metrics import Metric
     from .monitoring.stats import LeaseStats, WorkerStats
     from .queue.admin import Admin
+    from .queue.completed_job import CompletedJob
     from .queue.dead_letters import DeadLetters
     from .queue.flows import Child, Flow
     from .queue.repair import Orphan
@@ -155,6 +156,7 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "Child",
     "Claim",
     "Closed",
+    "CompletedJob",
     "Connector",
     "Counts",
     "DeadLetter",
@@ -235,6 +237,7 @@ _LAZY_IMPORTS = {
     "BatchTask": "app.batch_task",
     "Buffer": "app.buffer.blocks",
     "Child": "queue.flows",
+    "CompletedJob": "queue.completed_job",
     "DeadLetter": "queue.views",
     "DeadLetters": "queue.dead_letters",
     "EmbeddedServer": "embedded.server",

@@ -56,10 +56,10 @@ class Keyspace:
     """
 
     __slots__ = (
-        "active", "base", "cancels", "cron", "dead", "deaths", "declarations", "declared", "events", "gactive",
-        "glimit", "gnames", "gordered", "grate", "groups", "gweight", "hooks", "journal", "lanes", "meta", "outbox",
-        "own_wake", "parents", "paused", "pending", "poison", "projects", "queue", "repeat", "resting", "ring", "row",
-        "schedule", "schedule_owners", "signal_details", "stopping", "turn", "wake",
+        "active", "base", "cancels", "completed", "cron", "dead", "deaths", "declarations", "declared", "events",
+        "gactive", "glimit", "gnames", "gordered", "grate", "groups", "gweight", "hooks", "journal", "lanes", "meta",
+        "outbox", "own_wake", "parents", "paused", "pending", "poison", "projects", "queue", "repeat", "resting",
+        "ring", "row", "schedule", "schedule_owners", "signal_details", "stopping", "turn", "wake",
     )  # fmt: skip
 
     def __init__(self, queue: str) -> None:
@@ -73,6 +73,7 @@ class Keyspace:
         self.active: str = base + "active"
         self.schedule: str = base + "schedule"
         self.dead: str = base + "dead"
+        self.completed: str = base + "completed"
         self.deaths: str = base + "deaths"
         self.hooks: str = base + "hooks"
         self.repeat: str = base + "repeat"
@@ -114,6 +115,10 @@ class Keyspace:
     def lane(self, group: str) -> str:
         """Return the key of a lane's waiting jobs."""
         return f"{self.lanes}{gate_group(group)}{LANE_SUFFIX}"
+
+    def history(self, task: str) -> str:
+        """Return the key of the records of a task's completed jobs."""
+        return f"{self.completed}:{task}"
 
     def logs(self, id: str) -> str:
         """Return the key of a job's log."""

@@ -5,11 +5,13 @@ Each job leaves a `completed` marker for `remember` ms, so that enqueuing its id
 The marker names the job's task, so that the handles of other tasks cannot read its result; see find_job.lua.
 Active jobs are validated one by one, and then deleted in one batch.
 If a result has details, its job's `token` argument has the form <token>+<length of details> <details><result>.
+A job whose task keeps a history leaves a record there; see shared/record_history.lua.
 
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 base       string  emq:{q}:
 ARGV   1 lifetime   string  `remember`, the ms that the id stays taken; 0: it is free at once. A space and `linger` may
                             follow: for that many ms at the end, the marker keeps the id taken but reads as absent.
+                            It starts with 'history ' if any job has a record.
        2.. id, token, task  for each job: its id, its fencing token with a space and any result, and its task or ''
 BUILT  job:<id>     hash    the job, or its parent
        job:<id>:logs list its log
@@ -35,6 +37,8 @@ BUILT  job:<id>     hash    the job, or its parent
        de:<dedup>   string  the job that holds a natural key
        metrics:completed hash the count of completed jobs
        metrics:failed hash the count of dead-lettered jobs
+       completed    hash    task -> the size of its history, how long records are kept, and the maximum size
+       completed:<task> zset record -> when its job finished, server ms
        deaths       list    records of dead jobs that name a hook
        schedule     zset    delayed jobs
 REPLY  {settlement ...}     one for each job, in input order; a server error on a job is its settlement
@@ -53,6 +57,12 @@ local lifetime = ARGV[1]
 -- include: error_of
 -- include: each
 -- include: ended
+
+local store_records
+if string.sub(lifetime, 1, 8) == 'history ' then
+  -- include: record_history
+  lifetime, store_records = string.sub(lifetime, 9), prepare_records()
+end
 
 local remember, linger = string.match(lifetime, '^(%d+) (%d+)$')
 remember = remember or lifetime
@@ -285,5 +295,8 @@ for i, refused in pairs(failed) do
 end
 if completed > 0 then
   count(base, 'completed', completed)
+end
+if store_records then
+  store_records(settlements)
 end
 return settlements

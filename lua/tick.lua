@@ -3,8 +3,8 @@ tick: report which upkeep a queue needs, so that an idle worker sends one comman
 
 For a caller that waits for work, it also wakes a worker if there are jobs, because EchoMQ's producers wake nobody.
 
-The reply's first four values are above 0 if there are jobs to claim, expired leases, flow signals, and parents or
-ordered lanes. `ms` is as in promote.lua, but is also -1 if the queue has no jobs and `awaited` is still the next due
+The reply's first four values are above 0 if there are jobs to claim, expired leases, flow signals, and parents, ordered
+lanes or histories. `ms` is as in promote.lua, but is also -1 if the queue has no jobs and `awaited` is still the next due
 time. `repeats` lists the names and due times of the soonest repeats. `deaths` is above 0 if the hooks of dead jobs must
 be enqueued.
 
@@ -13,6 +13,7 @@ KEYS   1 pending    zset    waiting jobs without a lane
 ARGV   1 waits      int     1 if the caller waits for a wake token; else 0
        2 copies     int     1 to list as many repeats as the caller copies, so that it sees a change; else 0
        3 awaited    string  a repeat's due time for which the caller has already set a timer, server ms; or ''
+       4 trims      int     1 if histories count as a reason to sweep; else 0
 BUILT  ring         list    groups that can be served
        resting      zset    rate-limited groups
        meta         hash    `paused`
@@ -26,13 +27,14 @@ BUILT  ring         list    groups that can be served
        deaths       list    records of dead jobs that name a hook
        hooks        hash    those records whose hooks have an id
        parents      zset    parents that wait for their children
+       completed    hash    tasks that have a history
        gordered     hash    ordered groups
        wake:emq     list    one token if the caller waits and there are jobs
 REPLY  {ready, lapsed, signals, sweeps, ms, repeats, deaths}  see above
 FULL   runs: it serves existing work
 ]]
 local pending, base = KEYS[1], KEYS[2]
-local waits, copies, awaited = ARGV[1], ARGV[2], ARGV[3]
+local waits, copies, awaited, trims = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 -- include: wake
 
@@ -43,10 +45,11 @@ local outbox, cancels = base .. 'flow:outbox', base .. 'flow:cancels'
 local deaths, hooks = base .. 'deaths', base .. 'hooks'
 local parents, ordered = base .. 'parents', base .. 'gordered'
 local schedule, intervals, cron = base .. 'schedule', base .. 'repeat', base .. 'cron'
+local histories = trims == '1' and base .. 'completed' or base -- the base key never exists
 
 -- Some hosts also bill the commands inside a script, so rule out as much as possible with each.
 local key_count = redis.call('EXISTS', pending, ring, resting, active, stopping, schedule, outbox, cancels, parents, ordered,
-  intervals, cron, deaths, hooks)
+  intervals, cron, deaths, hooks, histories)
 if key_count == 0 then
   return { 0, 0, 0, 0, -1, {}, 0 }
 end
@@ -78,7 +81,8 @@ if key_count > 0 then -- the other keys hold jobs
     wake(base)
   end
   lapsed = math.min(earliest(active), earliest(stopping)) <= now and 1 or 0
-  signals, sweeps = redis.call('EXISTS', outbox, cancels, deaths, hooks), redis.call('EXISTS', parents, ordered)
+  signals = redis.call('EXISTS', outbox, cancels, deaths, hooks)
+  sweeps = redis.call('EXISTS', parents, ordered, histories)
   records = signals > 0 and redis.call('EXISTS', deaths, hooks) or 0
   soonest = math.min(soonest, earliest(schedule))
 end

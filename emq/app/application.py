@@ -16,6 +16,7 @@ from ..durations import Duration, optional_ms
 from ..errors import MalformedArgument
 from ..keys import Keyspace
 from ..outbox.store import AppOutbox
+from ..queue.completed_job import HISTORY_BYTES
 from ..queue.dropped_calls import watched
 from ..support.stamps import module_stamp
 from .app_task import AppDecorator, AppTask
@@ -236,6 +237,8 @@ class App:
         rate: tuple[int, Duration] | None = None,
         on_dead: AppTask[..., ..., Any] | None = None,
         remember: Duration | None = None,
+        history: Duration | None = None,
+        history_bytes: int = HISTORY_BYTES,
     ) -> AppDecorator: ...
     def task(
         self,
@@ -270,6 +273,9 @@ class App:
                 minutes. A shorter time hides the result sooner, but the id stays taken for five minutes, or for the
                 worker's time if that is less. With 0, no result is stored, except for a flow's parent. The worker that
                 completes a job applies the value in its own code, so a new value also holds for waiting jobs.
+            history: keep a record of each completed job for this long, with its arguments, result and log, for the
+                console and `emq.Admin.completed`. By default, a completed job leaves none.
+            history_bytes: the server memory that those records may take. The oldest ones make room for new ones.
 
         Workers register a schedule, a limit or a rate when they start. They withdraw it about a minute after the last
         worker that declares it has stopped.
@@ -325,6 +331,8 @@ class App:
         priority: int = 0,
         on_dead: AppTask[..., ..., Any] | None = None,
         remember: Duration | None = None,
+        history: Duration | None = None,
+        history_bytes: int = HISTORY_BYTES,
     ) -> BatchDecorator: ...
     def batch(self, function: Callable[..., Any] | None = None, **options: Any) -> Any:
         """Turn a function that takes a list of items into a `BatchTask`, whose jobs each carry one item.

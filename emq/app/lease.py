@@ -7,7 +7,7 @@ import logging
 import threading
 from collections.abc import Callable
 from functools import partial
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from ..errors import LeaseLost
 from ..support.background import call_on, wait_at_most
@@ -22,16 +22,38 @@ _lock = threading.Lock()
 log: logging.Logger = logging.getLogger("emq.leases")
 
 
+class HistoryOptions(NamedTuple):
+    """How a task's completed jobs are recorded.
+
+    Attributes:
+        extract: returns what a record may hold of a job's decoded arguments and result, for its task's framework.
+        started_at: in the copy on a job's lease, when its run began, in seconds of ``time.monotonic()``.
+    """
+
+    keep_ms: int
+    max_bytes: int
+    extract: Callable[[Any, Any], tuple[object, object]]
+    started_at: float = 0.0
+
+
 class Retention(NamedTuple):
     """What the server keeps of a task's job once it has completed.
 
     Attributes:
         task: the name of the task, which the server keeps beside the result.
         result_ms: how long the task keeps its results, if it has its own time.
+        history: how the job is recorded, if its task keeps a history.
     """
 
     task: bytes = b""
     result_ms: int | None = None
+    history: HistoryOptions | None = None
+
+    def started(self, at: float) -> Retention:
+        """Return the retention of a job with a history, whose run begins at this time."""
+        assert self.history is not None  # noqa: S101  the caller has checked, to spare other jobs this call
+        keep_ms, max_bytes, extract, _ = self.history
+        return Retention(self.task, self.result_ms, HistoryOptions(keep_ms, max_bytes, extract, at))
 
 
 _NO_RETENTION = Retention()

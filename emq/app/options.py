@@ -8,6 +8,7 @@ from typing import Any
 from ..backoff import check_backoff, fixed
 from ..durations import Duration, optional_ms, to_ms
 from ..errors import MalformedArgument
+from ..queue.completed_job import HISTORY_BYTES, MIN_HISTORY_BYTES
 from ..queue.cron import require_cron
 from ..queue.deaths import Mark
 from ..queue.declarations import Declaration, Limit, Rate, Schedule
@@ -18,6 +19,7 @@ from ..support.digits import short_repr
 
 _MAX_RATE_PERIOD_MS = 86_400_000
 _MAX_JOBS = 10**9
+_MAX_HISTORY_BYTES = 10**11
 
 
 @dataclass
@@ -50,6 +52,8 @@ class TaskOptions:
     rate: Any = None
     on_dead: Any = None
     remember: Duration | None = None
+    history: Duration | None = None
+    history_bytes: int = HISTORY_BYTES
 
     def __post_init__(self) -> None:
         if not (isinstance(self.name, str) and self.name and self.name.isprintable()):
@@ -60,6 +64,19 @@ class TaskOptions:
             )
         self.timeout_ms: int | None = optional_ms(self.timeout, "timeout", allow_zero=False)
         self.remember_ms: int | None = optional_ms(self.remember, "remember")
+        self.history_ms: int | None = optional_ms(self.history, "history", allow_zero=False)
+        if (
+            type(self.history_bytes) is not int
+            or not MIN_HISTORY_BYTES <= self.history_bytes <= _MAX_HISTORY_BYTES
+        ):
+            raise MalformedArgument(
+                f"history_bytes must be a whole number from {MIN_HISTORY_BYTES:,} to {_MAX_HISTORY_BYTES:,}, "
+                f"not {short_repr(self.history_bytes)}"
+            )
+        if self.history is None and self.history_bytes != HISTORY_BYTES:
+            raise MalformedArgument(
+                "history_bytes applies only with history, such as history=timedelta(days=30)"
+            )
         if callable(self.backoff):
             self.backoff = check_backoff(self.backoff)
         elif self.backoff is not None:

@@ -83,11 +83,16 @@ async function complete() {
   isCompleting = false;
 }
 
+function isLive() {
+  return Boolean(main?.hasAttribute("data-refresh"));
+}
+
 function showStatus() {
   const reason = failure || (Date.now() - updatedAt >= STALE_MS ? "The console has not answered yet." : "");
   const time = new Date(updatedAt).toLocaleTimeString();
-  pulse.dataset.state = reason ? "lost" : "live";
-  setText(pulse, reason ? "Not live" : "Live");
+  if (isLive()) pulse.dataset.state = reason ? "lost" : "live";
+  else delete pulse.dataset.state;
+  setText(pulse, reason || !isLive() ? "Not live" : "Live");
   setText(stale, reason && `This page is out of date. It was last updated at ${time}. ${reason}`);
 }
 
@@ -99,6 +104,7 @@ function setText(element, text) {
 /** Times are compared with the wall clock, because timers stand still while a computer sleeps. */
 function tick() {
   if (document.hidden) return; // a hidden tab costs the servers nothing
+  if (!isLive()) return; // the last refresh brought a page that costs too much to repeat
   if (request && Date.now() - askedAt >= GIVE_UP_MS) request.abort();
   if (!request && Math.abs(Date.now() - askedAt) >= REFRESH_MS) refresh();
   showStatus();
@@ -120,7 +126,7 @@ if (main) {
   });
 }
 
-if (main?.hasAttribute("data-refresh")) {
+if (isLive()) {
   tick();
   setInterval(tick, 500);
   document.addEventListener("visibilitychange", tick);

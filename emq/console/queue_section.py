@@ -10,6 +10,7 @@ from ..keys import Keyspace
 from ..monitoring.display import task_label
 from ..monitoring.facts import Snapshot
 from ..monitoring.fleet import read_starts, removal_caveats
+from ..monitoring.history import describe_coverage, find_completed
 from ..monitoring.journal import read_last_runs, read_tasks
 from ..monitoring.previews import PAGE_LOG_BYTES, Previews
 from ..monitoring.status import Status
@@ -70,6 +71,8 @@ async def answer(history: History, counted: CountedJobs, request: Request) -> An
         return Page(name, tag("p", problem, class_="note"), 502)
     if tab == "task" or (tab == "job" and not is_valid(words)):
         return await _task_page(queue, request.query.get("name") or words, sample)
+    if tab == "job" and (page := await _finished_job_page(queue, words, sample)):
+        return page
     body = await _render_tab(history, counted, queue, tab, request, sample)
     if body is None:
         return not_found("Page not found.")
@@ -77,7 +80,7 @@ async def answer(history: History, counted: CountedJobs, request: Request) -> An
     is_paused = bool(selection and selection.lane) and await _is_lane_paused(queue, request.query)
     head = pages.queues.head(name, tab, sample, selection, is_paused)
     is_search = tab == "retrying" or (selection and tab != "lanes")
-    is_live = not (is_search and _list_size(tab, sample) > LIVE_SEARCH_JOBS)
+    is_live = not (tab == "completed" or (is_search and _list_size(tab, sample) > LIVE_SEARCH_JOBS))
     return Page(name, join(head, await _unknown_queue_note(history, queue, sample), body), live=is_live)
 
 
@@ -85,7 +88,7 @@ def _selection(tab: str, query: Mapping[str, str]) -> Selection | None:
     """Return the filter of a page, if it has one."""
     if tab == "lanes":
         return Selection(lane=lane) if (lane := _chosen_lane(query)) else None
-    if tab in pages.queues.LIST_TABS and (query.get("task") or query.get("lane")):
+    if tab in (*pages.queues.LIST_TABS, "completed") and (query.get("task") or _chosen_lane(query)):
         return Selection(query.get("task", ""), query.get("error", ""), lane=_chosen_lane(query))
     return None
 
@@ -115,19 +118,39 @@ async def _search(history: History, words: str) -> Page:
     """Find a job in any queue, or else the tasks with these words in their names."""
     if not is_valid(words):
         return redirect("/tasks?" + urlencode({"name": words}))
-    states = await locate(await history.every_queue(), words)
+    queues = await history.every_queue()
+    states = await locate(queues, words)
     if len(names := [name for name, state in states.items() if state]) == 1:
         return redirect(f"/queue/{names[0]}/job?id={words}")
-    return Page(
-        "Search", join(pages.parts.queues_heading(words), pages.jobs.found(words, states)), live=False
-    )
+    if not names and (found := await find_completed(queues, words)):
+        return redirect(f"/queue/{found[0]}/job?id={words}")
+    result = pages.jobs.found(words, states, "" if names else await describe_coverage(queues))
+    return Page("Search", join(pages.parts.queues_heading(words), result), live=False)
 
 
 async def _is_elsewhere(history: History, queue: Queue, id: str) -> bool:
-    """Return whether a job is not in this queue, but in another."""
+    """Return whether a job or its record is not in this queue, but in another."""
     if await queue.admin.state(id) is not State.ABSENT:
         return False
-    return any((await locate(await history.every_queue(), id)).values())
+    others = [other for other in await history.every_queue() if other.name != queue.name]
+    if any((await locate(others, id)).values()):
+        return True
+    return bool(await find_completed(others, id)) and not await find_completed([queue], id)
+
+
+async def _finished_job_page(queue: Queue, id: str, sample: Snapshot) -> Page | None:
+    """Return the page of a job that only the history can know, if the queue has a history.
+
+    It is not live, because each refresh would search the history.
+    """
+    state = await queue.admin.state(id)
+    if state not in (State.ABSENT, State.COMPLETED):
+        return None
+    if not await queue.conn.command("EXISTS", Keyspace(queue.name).completed):
+        return None
+    found = await find_completed([queue], id)
+    body = pages.completed.record(queue.name, found[1]) if found else await _job_page(queue, {"id": id})
+    return Page(queue.name, join(pages.queues.head(queue.name, "job", sample), body), live=False)
 
 
 async def _render_tab(
@@ -168,14 +191,28 @@ async def _render_tab(
             runs = await read_last_runs(queue, [repeat.name for repeat in repeats])
             declared = await declared_repeats(queue, [repeat.name for repeat in repeats])
             return join(pages.scheduling.repeats(name, repeats, runs, declared), pager.links(len(schedule)))
+        case "completed":
+            return await _completed_jobs(queue, request.query)
         case "job":
             return await _job_page(queue, request.query)
     return None
 
 
+async def _completed_jobs(queue: Queue, query: Mapping[str, str]) -> Html:
+    filters = {name: query.get(name, "").strip() for name in pages.completed.FILTERS}
+    jobs = await queue.admin.completed(
+        text=filters["text"],
+        task=filters["task"],
+        lane=_chosen_lane(filters) or None,
+        limit=pages.parts.JOBS_PER_PAGE,
+        before=query.get("before", ""),
+    )
+    return pages.completed.search(queue.name, filters, jobs, await describe_coverage([queue]))
+
+
 def _chosen_lane(query: Mapping[str, str]) -> str:
     """Return the name or group id of the lane to which a page is restricted, or an empty string."""
-    return parse_lane(query["lane"].strip()) if query.get("lane") else ""
+    return parse_lane(lane) if (lane := query.get("lane", "").strip()) else ""
 
 
 async def _job_list(
@@ -260,6 +297,8 @@ async def _job_page(queue: Queue, query: Mapping[str, str]) -> Html:
     """Render a job's fields, one page of its finished children and one page of its log."""
     id, previews = extract_job_id(query.get("id", "")), Previews(queue)
     state, row = await queue.admin.state(id), await previews.job(id)
+    if state is State.ABSENT:
+        return pages.jobs.absent(queue.name, id, await describe_coverage([queue]))
     child_pager, log_pager = Pager(query, "children"), Pager(query, "log")
     children, count = await previews.children(id, child_pager.offset, ROWS_PER_PAGE)
     log = await previews.log(id, log_pager.offset, ROWS_PER_PAGE, PAGE_LOG_BYTES)

@@ -127,7 +127,7 @@ def _failure(error: EmqError) -> Failed:
 
 def _error_page(error: EmqError) -> Page:
     """Return the error page for ``error``."""
-    if isinstance(error, MalformedId | MalformedQueue | Gone):
+    if isinstance(error, MalformedArgument | MalformedId | MalformedQueue | Gone):
         return not_found(str(error))
     if isinstance(error, NotSent | Uncertain):
         return unavailable_page(UNAVAILABLE_HEADING, reason_of(error))

@@ -21,6 +21,7 @@ from ..app.options import TaskOptions
 from ..backoff import Backoff
 from ..durations import Duration
 from ..errors import MalformedArgument
+from ..queue.completed_job import HISTORY_BYTES
 from ..support.signatures import signature
 from ..support.wrappers import wrapper_above
 from .celery_hints import MISPLACED_OPTIONS, TASK_OPTIONS
@@ -49,6 +50,8 @@ def options(
     cron: str | None = None,
     overlap: bool = True,
     remember: Duration | None = None,
+    history: Duration | None = None,
+    history_bytes: int = HISTORY_BYTES,
 ) -> Callable[[T], T]:
     """Set the options that Django's ``@task`` does not have. Other backends ignore them.
 
@@ -64,11 +67,22 @@ def options(
         cron: run the task, without arguments, on this schedule in the project's ``TIME_ZONE``.
         overlap: if false, skip an occurrence while the previous one is unfinished.
         remember: how long a successful result is kept. The default is the backend's ``RESULT_TTL``.
+        history, history_bytes: keep a record of each successful run, as for `emq.App.task`.
 
     Raises:
         MalformedArgument: an option is invalid, or the function already has options that would be lost.
     """
-    validated = TaskOptions("task", attempts, timeout, backoff, cron=cron, overlap=overlap, remember=remember)
+    validated = TaskOptions(
+        "task",
+        attempts,
+        timeout,
+        backoff,
+        cron=cron,
+        overlap=overlap,
+        remember=remember,
+        history=history,
+        history_bytes=history_bytes,
+    )
 
     def decorate(target: T) -> T:
         function: Any = getattr(target, "func", target)  # the decorators work in either order

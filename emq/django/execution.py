@@ -71,6 +71,16 @@ class DjangoRunner(Runner):
         report = self.as_blocking_task(functools.partial(send_death, task, job_id, record))
         await asyncio.ensure_future(with_own_state(self.in_thread, report))  # a task has a context of its own
 
+    def extract_for_history(self, arguments: Any, result: Any) -> tuple[object, object]:
+        """Return only the task's own arguments and return value. The stored ones also have the result id's secret."""
+        call = arguments.get("call") if isinstance(arguments, dict) else None
+        own = (
+            {"args": call.get("args", []), "kwargs": call.get("kwargs", {})}
+            if isinstance(call, dict)
+            else None
+        )
+        return own, result.get("return_value") if isinstance(result, dict) else None
+
     def invoke(self, job: HeldJob, values: Execution) -> Any:
         return values.run_async() if self.task.is_async else values.run_sync()
 

@@ -11,6 +11,7 @@ from ..errors import EmqError
 from ..keys import Keyspace
 from ..queue.connector import Connector
 from ..queue.search import locate
+from .history import find_completed
 
 SEARCH_TIMEOUT_S = 2.0
 """How long to scan a large database for the queue that was meant."""
@@ -41,11 +42,14 @@ async def describe_unknown(conn: Connector, queues: Iterable[str]) -> list[str]:
 
 
 async def queues_with_job(conn: Connector, id: str) -> list[str]:
-    """Return the names of the queues that have a job, or none if the server cannot be searched quickly."""
+    """Return the queues that have a job or its record, or none if the server cannot be searched quickly."""
     with contextlib.suppress(EmqError, TimeoutError):
         async with asyncio.timeout(SEARCH_TIMEOUT_S):
-            states = await locate([conn.queue(name) async for name in conn.queues()], id)
-            return sorted(name for name, state in states.items() if state)
+            queues = [conn.queue(name) async for name in conn.queues()]
+            if names := sorted(name for name, state in (await locate(queues, id)).items() if state):
+                return names
+            if found := await find_completed(queues, id):
+                return [found[0]]
     return []
 
 

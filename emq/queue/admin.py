@@ -20,9 +20,12 @@ from ..scripts import script
 from ..support.digits import short_repr
 from .batches import Progress
 from .census import Census
+from .completed import CompletedJobs
+from .completed_job import CompletedJob
 from .events import Events
 from .flow_signals import deliver_signals
 from .lane_index import LaneIndex
+from .lane_names import Lane
 from .lane_report import LaneReport
 from .lanes import drain, set_rate
 from .removal import remove_job
@@ -153,8 +156,7 @@ class Admin:
     ) -> dict[str, int | None]:
         """Return the id and ``due_ms`` of each job that :meth:`browse` would return, without reading any payload."""
         k = self._keys
-        if require_positive(limit, "limit") > MAX_PAGE_SIZE:
-            raise MalformedArgument(f"limit must be at most {MAX_PAGE_SIZE:,}, not {limit}")
+        _require_page_size(limit)
         if state not in ("pending", "active", "scheduled", "dead", "parents"):
             raise MalformedArgument(
                 f"state must be 'pending', 'active', 'scheduled', 'dead' or 'parents', not {state!r:.40}"
@@ -172,6 +174,55 @@ class Admin:
         else:
             ids = await self._newest_pending(limit, start)
         return {id.decode(): due_times.get(id) for id in ids if is_valid(id.decode(errors="replace"))}
+
+    async def completed(
+        self,
+        *,
+        text: str = "",
+        task: str = "",
+        lane: Lane | None = None,
+        id: str = "",
+        limit: int = 50,
+        before: str = "",
+    ) -> list[CompletedJob]:
+        """Return a page of the completed jobs of the tasks that have the ``history`` option, newest first.
+
+        A job that is not listed may still have completed: its task may keep no history, or its record may have
+        expired or made room for newer ones. A search by text or lane may read the whole history, in small steps.
+
+        Args:
+            text: occurs in the job's arguments, result, log or lane, in any case.
+            task, lane, id: the job's task name, lane or id.
+            limit: the page size, at most 1,000. A page with fewer jobs than this is the last page.
+            before: the ``cursor`` of the previous page's last job.
+
+        Raises:
+            MalformedArgument, MalformedId: an argument is invalid; nothing was sent.
+        """
+        history, limit = CompletedJobs(self._conn, self._keys), _require_page_size(limit)
+        return await history.search(task=task, lane=lane, id=id, text=text, limit=limit, before=before)
+
+    async def forget_completed(
+        self, *, text: str | None = None, task: str | None = None, id: str | None = None
+    ) -> int:
+        """Delete the records that match every given filter of :meth:`completed`, and return their number.
+
+        Unfinished jobs, dead letters and results are not changed, and a job that completes later leaves a new record.
+
+        Raises:
+            MalformedArgument, MalformedId: no filter is given, or one is empty or invalid; nothing was sent.
+
+        Source: lua/history_forget.lua
+        """
+        given = {
+            name: value for name, value in (("text", text), ("task", task), ("id", id)) if value is not None
+        }
+        if not given:
+            raise MalformedArgument("forget_completed must be given text, task or id")
+        for name, value in given.items():
+            if isinstance(value, str) and not value.strip():
+                raise MalformedArgument(f"{name} must not be empty, because it would match every record")
+        return await CompletedJobs(self._conn, self._keys).forget(**given)
 
     async def browse_lanes(self, limit: int = 50, *, offset: int = 0) -> list[LaneRow]:
         """Return the lanes that have jobs, have a limit or are paused, largest backlog first, skipping ``offset``."""
@@ -399,3 +450,9 @@ class Admin:
 
     async def _pipeline(self, *commands: tuple[str | int, ...]) -> list[Reply]:
         return [checked(reply) for reply in await self._conn.pipeline(commands)] if commands else []
+
+
+def _require_page_size(limit: int) -> int:
+    if require_positive(limit, "limit") > MAX_PAGE_SIZE:
+        raise MalformedArgument(f"limit must be at most {MAX_PAGE_SIZE:,}, not {limit}")
+    return limit

@@ -100,14 +100,19 @@ class Settling(QueueCore):
         result_ms: int,
         id_ms: int,
         tasks: Sequence[bytes] = (),
+        records: Sequence[bytes] = (),
     ) -> list[Settlement | Refused]:
         """Like `complete_many`, but keep the results for ``result_ms``, and the ids for ``id_ms``, which is no less.
 
         Args:
             tasks: the name of each job's task, which its marker keeps. It is empty for a job that calls no task.
+            records: each job's record for its task's history, which is empty if it has none.
         """
         ids, tokens, outcomes = split_held_jobs(held, "complete")
         lifetime = f"{id_ms} {id_ms - result_ms}" if id_ms > result_ms else id_ms
+        if records:
+            lifetime = f"history {lifetime}"
+            tasks = [b"%b\n%b" % pair if pair[1] else pair[0] for pair in zip(tasks, records, strict=True)]
         words: list[bytes] = []
         names = tasks if any(tasks) else [""] * len(ids)  # a call that has only text is encoded faster
         if results:

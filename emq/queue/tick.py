@@ -30,7 +30,9 @@ class Needs(NamedTuple):
         return min((times[1] for times in self.repeats or ()), key=float, default=b"")
 
 
-async def read_needs(queue: Queue, *, waits: bool, copies: bool, awaited_ms: bytes = b"") -> Needs:
+async def read_needs(
+    queue: Queue, *, waits: bool, copies: bool, awaited_ms: bytes = b"", trims: bool = False
+) -> Needs:
     """Return the maintenance that the queue needs.
 
     Args:
@@ -40,8 +42,9 @@ async def read_needs(queue: Queue, *, waits: bool, copies: bool, awaited_ms: byt
             can see whether they have changed. Otherwise, only the soonest repeats are listed.
         awaited_ms: the `Needs.next_repeat_ms` of an earlier tick, if the caller has set a timer for it. While that is
             still the next due time, the script does not read the clock, which saves a command.
+        trims: whether `Needs.sweeps` also counts the histories of completed jobs, which may have expired records.
 
     Source: lua/tick.lua
     """
-    k, args = Keyspace(queue.name), (int(waits), int(copies), awaited_ms)
+    k, args = Keyspace(queue.name), (int(waits), int(copies), awaited_ms, int(trims))
     return Needs(*await queue.conn.run(script("tick"), (k.pending, k.base), args))

@@ -61,6 +61,8 @@ class Admin(Blocking[admin.Admin]):
     throughput: Final = blocking(admin.Admin.throughput)
     browse: Final = blocking(admin.Admin.browse)
     browse_lanes: Final = blocking(admin.Admin.browse_lanes)
+    completed: Final = blocking(admin.Admin.completed)
+    forget_completed: Final = blocking(admin.Admin.forget_completed)
     job: Final = blocking(admin.Admin.job)
     state: Final = blocking(admin.Admin.state)
     states: Final = blocking(admin.Admin.states)

@@ -234,6 +234,11 @@ class Scenes:
         await self._module("queue.result_waiter").ResultWaiter(conn, queue.name).progress(later, "")
         if (self._module("scripts").folder() / "has_call.lua").is_file():  # 0.12.0 lacks this script
             await self._module("queue.job_lookup").find_queue(conn, [queue.name], later, "export")
+        if (self._module("scripts").folder() / "history_trim.lua").is_file():  # 0.12.0 has no history
+            await self._command("ZADD", k.history("export"), 1, f"{later} 1", 2, f"{parent} 1")
+            await self._command("HSET", k.completed, "export", "400 1 20000")
+            await admin.forget_completed(id=later)
+            await self._module("queue.completed").CompletedJobs(conn, k).trim()
         await self._module("worker.upkeep.permissions").refused_commands(queue)
         await self._module("connection.nodes").NodeKeeper(conn.run).keep()
         await admin.state(later)

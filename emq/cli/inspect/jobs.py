@@ -7,7 +7,7 @@ import shlex
 from collections.abc import Sequence
 from enum import StrEnum
 from itertools import zip_longest
-from typing import Annotated
+from typing import Annotated, cast
 
 import typer
 
@@ -20,17 +20,20 @@ from ...monitoring.display import (
     format_age,
     format_ago,
     format_call,
+    format_duration,
     format_timestamp,
     lane_of_job,
     text,
 )
 from ...monitoring.fleet import Start, read_starts
+from ...monitoring.history import describe_coverage, find_completed, format_value
 from ...monitoring.previews import JSON_LOG_BYTES, PAGE_LOG_BYTES, Previews
 from ...monitoring.unknown_queues import queues_with_job
 from ...queue.admin import LOG_LINE_LIMIT, Admin
 from ...queue.connector import Connector
 from ...queue.lane_names import lane_id
-from ...queue.search import Search, extract_job_id, read_due_ms
+from ...queue.search import ListedState, Search, extract_job_id, read_due_ms
+from ...queue.selection import Selection
 from ...queue.views import JobRow, State
 from ..shell import (
     DEFAULT_URL,
@@ -48,6 +51,7 @@ from ..shell import (
     show,
     warn_of_unused_lane,
 )
+from .completed import browse_completed, record_fields
 from .rows import FIELD_CHARS, REASON_CHARS, Number, lane_fields, print_rows
 
 _MAX_PEEKED_IDS = 20_000
@@ -58,6 +62,8 @@ _FIELD_LABELS = {
     "remembered_ms": "remembered",
     "started_ms": "running since",
     "due_ms": "due",
+    "finished_ms": "finished",
+    "run_ms": "duration",
 }
 
 _FAILURE_PREFIX = re.compile(r"^([0-9]{1,20}) ([0-9]+)", re.MULTILINE)
@@ -72,6 +78,7 @@ class BrowsableState(StrEnum):
     RETRYING = "retrying"
     DEAD = "dead"
     PARENTS = "parents"
+    COMPLETED = "completed"
 
 
 def peek(
@@ -149,17 +156,27 @@ def browse(
     as_json: Json = False,
     number: Annotated[int, typer.Option("--number", "-n", min=1, max=1_000, help="Jobs per page.")] = 20,
     before: Annotated[
-        str, typer.Option(help="Show the next page: pass the last ID of the previous page.")
+        str, typer.Option(help="Show the next page: pass the value that the previous page printed.")
     ] = "",
     task: Task = None,
     lane: Lane = None,
+    words: Annotated[
+        str,
+        typer.Option("--text", help="Only completed jobs with this in their arguments, result, log or lane."),
+    ] = "",
 ) -> None:
     """List the jobs in one state, newest first.
 
     Scheduled jobs are sorted by due time and active jobs by lease expiry, latest first.
     Retrying jobs are the scheduled jobs whose last attempt has failed.
+    Completed jobs are listed only for tasks with the history option.
     """
     selection = select(task, lane)
+    if state is BrowsableState.COMPLETED:
+        browse_completed(queue, url, selection or Selection(), words, number, before, as_json)
+        return
+    if words:
+        raise typer.BadParameter(f"applies only to completed jobs, not to {state} ones", param_hint="--text")
     starts: dict[str, Start] = {}
     time_columns = {"active": ["started", "worker"], "scheduled": ["due"], "retrying": ["due"]}.get(
         state, ["created"]
@@ -175,7 +192,9 @@ def browse(
         return job.id, *times, "\n".join(details)
 
     async def read(conn: Connector) -> list[str]:
-        due_ms_by_id = await Search(conn.queue(queue)).browse_ids(state.value, selection, number, before)
+        due_ms_by_id = await Search(conn.queue(queue)).browse_ids(
+            cast("ListedState", state.value), selection, number, before
+        )
         if state is BrowsableState.ACTIVE:
             starts.update(await read_starts(conn.queue(queue)))
         await print_rows(
@@ -211,8 +230,10 @@ def job(
         )
 
     other_queues: list[str] = []
+    coverage = ""
 
     async def read(conn: Connector) -> tuple[dict[str, object], int]:
+        nonlocal coverage
         previews = Previews(conn.queue(queue))
         state, row = await Admin(conn, queue).state(id), await previews.job(id)
         log = await previews.log(
@@ -231,8 +252,14 @@ def job(
             details |= start._asdict()
         if state is State.SCHEDULED and (due_ms := await read_due_ms(conn.queue(queue), id)) is not None:
             details["due_ms"] = due_ms
-        if state is State.ABSENT:
+        if state in (State.ABSENT, State.COMPLETED) and (
+            found := await find_completed([conn.queue(queue)], id)
+        ):
+            # While the server still has the whole result, that is shown instead of the record's shortened copy.
+            details |= {**record_fields(found[1]), **fields, "state": str(State.COMPLETED)}
+        elif state is State.ABSENT:
             other_queues.extend(await queues_with_job(conn, id))
+            coverage = await describe_coverage([conn.queue(queue)])
         if state in (State.COMPLETED, State.CANCELLED):
             details["remembered_ms"] = await conn.command("PTTL", Keyspace(queue).job(id))
         return details, log.total
@@ -245,7 +272,7 @@ def job(
             (_FIELD_LABELS.get(name, name), _format_field(name, value)) for name, value in details.items()
         ]
         show(f"{queue} {id}", ("field", "value"), rows)
-        if "remembered_ms" in details:
+        if "remembered_ms" in details and "arguments" not in details:
             echo(
                 f"The job is {details['state']}. Its payload and log are deleted; its ID is kept for deduplication."
             )
@@ -253,7 +280,7 @@ def job(
         echo(f"emq: the log has older lines: --log-offset {log_offset + LOG_LINE_LIMIT}", err=True)
     if details["state"] == State.ABSENT:
         hints = [f"it is in {name}: {program()} job {name} {id}" for name in other_queues]
-        hint = "; ".join(hints) or "it may have finished or been removed"
+        hint = "; ".join(hints) or f"it may have finished or been removed. {coverage}"
         echo(f"emq: no job {id} in {queue}; {hint}", err=True)
         raise typer.Exit(1)
 
@@ -263,7 +290,11 @@ def _format_field(name: str, value: object) -> str:
     match name:
         case "group":
             return describe_lane(str(value))
-        case "dead_at":
+        case "arguments":
+            return format_value(value)
+        case "run_ms":
+            return format_duration(int(str(value)))
+        case "dead_at" | "finished_ms":
             return format_timestamp(int(str(value)))
         case "started_ms":
             return format_ago(int(str(value)))

@@ -1,6 +1,17 @@
 """Renders the console's pages. These functions do no I/O."""
 
-from . import dead_letters, jobs, parts, queues, retries, scheduling, tasks, workers
+from . import completed, dead_letters, jobs, parts, queues, retries, scheduling, tasks, workers
 from .queues import TABS
 
-__all__ = ["TABS", "dead_letters", "jobs", "parts", "queues", "retries", "scheduling", "tasks", "workers"]
+__all__ = [
+    "TABS",
+    "completed",
+    "dead_letters",
+    "jobs",
+    "parts",
+    "queues",
+    "retries",
+    "scheduling",
+    "tasks",
+    "workers",
+]

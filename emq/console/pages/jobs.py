@@ -139,11 +139,13 @@ def _start_cells(start: Start | None) -> list[Content]:
     ]
 
 
-def found(id: str, states: Mapping[str, State | None]) -> Html:
+def found(id: str, states: Mapping[str, State | None], coverage: str) -> Html:
     """Render the result of a search that did not find a job in exactly one queue."""
     rows = [(job_link(name, id, name), _state_label(state)) for name, state in states.items() if state]
     unread = ", ".join(name for name, state in states.items() if state is None)
-    message = f"None of this console's queues has a job {id}. It may have finished or been removed."
+    message = (
+        f"None of this console's queues has a job {id}. It may have finished or been removed. {coverage}"
+    )
     return join(
         tag("p", f"These queues could not be searched: {unread}.", class_="note") if unread else None,
         table(("Queue", "State"), rows, f"No other queue has a job {id}." if unread else message),
@@ -154,13 +156,17 @@ def _state_label(state: State) -> str:
     return str(state).replace("_", " ")
 
 
+def absent(name: str, id: str, coverage: str) -> Html:
+    """Say that a queue has neither a job nor a record of it."""
+    return tag(
+        "p", f"No job {id} in {name}. It may have finished or been removed. {coverage}", class_="empty"
+    )
+
+
 def job(
     name: str, id: str, state: State, row: Mapping[str, Excerpt], start: Start | None, due_ms: int | None
 ) -> Html:
     """Render a job's fields and its action buttons."""
-    if state is State.ABSENT:
-        message = f"No job {id} in {name}. It may have finished or been removed."
-        return tag("p", message, class_="empty")
     previews = {field: text(value, PREVIEW_CHARS) for field, value in row.items()}
     payload = row.get("payload")
     facts: list[tuple[str, Content]] = [

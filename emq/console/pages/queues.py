@@ -42,6 +42,7 @@ TABS = {
     "scheduled": "Scheduled",
     "retrying": "Retrying",
     "parents": "Flows",
+    "completed": "Completed",
     "dead": "Dead letters",
     "lanes": "Lanes",
     "repeats": "Repeats",
@@ -173,7 +174,7 @@ def head(
 
 
 def _tab_url(name: str, tab: str, selection: Selection | None) -> str:
-    if selection and tab in LIST_TABS:
+    if selection and tab in (*LIST_TABS, "completed"):
         return list_url(name, tab, Selection(selection.task, lane=selection.lane))
     if selection and tab == "lanes":
         return list_url(name, tab, Selection(lane=selection.lane))

@@ -76,7 +76,7 @@ def task(queue: str, name: str, row: TaskRow | None, similar: Sequence[TaskRow])
     """Render a task's charts and links to its jobs. If it has no runs, suggest tasks with similar names."""
     links = [
         tag("a", TABS[state], href=list_url(queue, state, Selection(name)), class_="button")
-        for state in ("pending", "active", "scheduled", "retrying", "dead")
+        for state in ("pending", "active", "scheduled", "retrying", "completed", "dead")
     ]
     top = join(
         tag("h2", "Task ", text(work_name(queue, name))), tag("nav", "Its jobs:", links, class_="pager")

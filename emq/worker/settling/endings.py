@@ -67,6 +67,7 @@ class Ending(NamedTuple):
         delay_ms: for ``Again``, the milliseconds until the next attempt.
         lease: the job's lease, which the worker keeps extending until the server has answered this request.
         maybe_settled: the ending was sent before and the reply was lost, so the job may already be settled.
+        record: what a job that completes leaves in its task's history, if anything.
     """
 
     id: str
@@ -76,6 +77,7 @@ class Ending(NamedTuple):
     delay_ms: int = 0
     lease: Lease | None = None
     maybe_settled: bool = False
+    record: bytes = b""
 
     @classmethod
     def of(cls, job: Claim | HeldJob, outcome: Outcome | Release | Place) -> Ending:
@@ -156,7 +158,10 @@ class _CompleteAndKeep:
 
     async def __call__(self, jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answer]:
         tasks = [b"" if ending.lease is None else ending.lease.retention.task for ending in endings]
-        return await jobs._complete_many(endings, _results_of(endings), self.result_ms, self.id_ms, tasks)
+        records = [ending.record for ending in endings]
+        return await jobs._complete_many(
+            endings, _results_of(endings), self.result_ms, self.id_ms, tasks, records if any(records) else ()
+        )
 
 
 def _results_of(endings: Sequence[Ending]) -> dict[str, str | bytes]:

@@ -16,13 +16,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from ...app.job import HeldJob
-from ...results import DONE, Again, Dead, Outcome
+from ...results import DONE, Again, Dead, Outcome, Result
 from ..handlers import Outcomes, describe_jobs
 from ..leasing.lease_keeper import LeaseKeeper
 from ..policy import Policies
 from ..slots import Slot
 from .completer import Completer
 from .endings import Ending, Place, Release
+from .recording import record_of
 
 INTERRUPTED_REASON = (
     "its handler was interrupted by a shutdown; a job with a single attempt is not run again. "
@@ -77,7 +78,15 @@ class Settler:
         delay_ms = 0
         if isinstance(outcome, Again):
             delay_ms = self._policies.delay_of(job) if outcome.delay_ms is None else outcome.delay_ms
-        return Ending(job.id, job.token, outcome, job, delay_ms, job.lease)
+        return Ending(job.id, job.token, outcome, job, delay_ms, job.lease, record=self._record(job, outcome))
+
+    def _record(self, job: HeldJob, outcome: Outcome) -> bytes:
+        """Return the record for the history of a job that completes, if its task keeps one."""
+        _, result_ms, history = job.lease.retention
+        if history is None or not (outcome is DONE or isinstance(outcome, Result)):
+            return b""
+        keeps_result = self._completer.remember_ms if result_ms is None else result_ms
+        return record_of(job, history, outcome.value if keeps_result and isinstance(outcome, Result) else b"")
 
     def settle(self, jobs: Sequence[HeldJob], outcomes: Outcomes) -> None:
         """Settle each job with its outcome. Drop a job that has none, or whose lease is lost."""
@@ -86,6 +95,7 @@ class Settler:
                 outcomes.get(job.id) is not DONE
                 or job.lease.kept_id_ms > self._completer.remember_ms
                 or job.lease.retention.result_ms is not None
+                or job.lease.retention.history is not None
                 or not job.lease.held
             ):
                 self._completer.settle(self._endings(jobs, outcomes))

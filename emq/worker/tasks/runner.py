@@ -10,7 +10,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, cast
 
 from ...app.job import HeldJob
-from ...app.lease import Retention
+from ...app.lease import HistoryOptions, Retention
 from ...app.sync_job import SyncJob
 from ...integration import Handler, Integration, integrations
 from ...queue.dropped_calls import call_checked
@@ -51,7 +51,9 @@ class Runner:
         self.read: Callable[[Any, Any], Any] = task.arguments.read
         policy = JobPolicy(task.attempts, task.timeout_ms, task.backoff)
         self.policy: JobPolicy | None = None if policy == JobPolicy() else policy
-        self.retention = Retention(task.name.encode(), task.options.remember_ms)
+        keep_ms, max_bytes = task.options.history_ms, task.options.history_bytes
+        history = None if keep_ms is None else HistoryOptions(keep_ms, max_bytes, self.extract_for_history)
+        self.retention = Retention(task.name.encode(), task.options.remember_ms, history)
         self._layers = [layer for layer in middleware if is_async(layer)]
         self._contexts = [layer for layer in middleware if not is_async(layer)]
         self.is_blocking: bool = not (
@@ -74,6 +76,10 @@ class Runner:
         if self.task.is_async:
             return self.task.arguments.call(job, values)
         return call_checked(self.task.arguments.call, job, values)
+
+    def extract_for_history(self, arguments: Any, result: Any) -> tuple[object, object]:
+        """Return what a record holds of a job's stored arguments and result. Either may be None."""
+        return arguments, result
 
     def subject_of_contexts(self, job: HeldJob, values: Any) -> object:
         """Return the argument of a plain middleware."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import time
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import timedelta
 from functools import partial
@@ -168,7 +169,7 @@ class TaskWorkload(Workload):
         if self._has_outbox is None:  # decided only now, because an app may get its outbox in its lifespan
             self._has_outbox = self.outbox() is not None
         lease = job.lease
-        lease.retention = retention
+        lease.retention = retention if retention.history is None else retention.started(time.monotonic())
         if self._has_outbox or job.max_attempts == 1:
             lease.kept_id_ms = max(lease.kept_id_ms, KEPT_ID_MS if self._has_outbox else MIN_KEPT_ID_MS)
 

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 from ...backoff import refuses_one_operation
 from ...keys import Keyspace
+from ...queue.completed import CompletedJobs
 from ...queue.core import MOVE_SLICE
 from ...queue.flow_sweep import sweep_page
 from ...queue.lane_sweep import LaneSweep
@@ -47,6 +48,9 @@ CLOCK_INTERVAL_S = 30.0
 """How long ticks rely on the timer for the next repeat before one reads the server's clock again. That corrects the
 timer if the clocks have drifted apart, or if the server's clock has been set."""
 
+TRIM_INTERVAL_S = 120.0
+"""How often a tick asks whether the queue has a history of completed jobs, whose expired records must be deleted."""
+
 _CHECKING, _FIRING = "checking the queue", "firing repeats"
 _REAPING, _PROMOTING = "reaping expired leases", "promoting delayed jobs"
 
@@ -69,9 +73,18 @@ class _Sweep:
         self._interval_s = interval_s
         self._cursor, self._next_at = b"", -math.inf
 
+    @property
+    def is_due(self) -> bool:
+        """Whether `step` would check a page."""
+        return bool(self._cursor) or time.monotonic() >= self._next_at
+
+    def skip(self) -> None:
+        """Wait for the next sweep, because there is nothing to check now."""
+        self._cursor, self._next_at = b"", time.monotonic() + self._interval_s
+
     async def step(self) -> bool:
         """Check a page, if a sweep is due. Return whether to check the next page immediately."""
-        if not self._cursor and time.monotonic() < self._next_at:
+        if not self.is_due:
             return False
         self._next_at = time.monotonic() + self._interval_s
         try:
@@ -89,6 +102,11 @@ async def _purge_dead_letters(queue: Queue, keep_ms: int, cursor: bytes) -> tupl
 
     keys = Keyspace(queue.name)
     return await purge_page(queue.conn, keys, await queue.conn.clock(keys.base) - keep_ms, cursor)
+
+
+async def _trim_history(history: CompletedJobs, _: bytes) -> tuple[bytes, int]:
+    has_more = await history.trim()
+    return b"more" if has_more else b"", has_more
 
 
 class Maintenance(Helper):
@@ -152,6 +170,8 @@ class Maintenance(Helper):
             _Sweep(f"the waiting parents of {queue.name}", parents, interval_s),
             _Sweep(f"the ordered lanes of {queue.name}", LaneSweep(queue.conn, queue.name).page, interval_s),
         ]
+        trim = partial(_trim_history, CompletedJobs(queue.conn, keys))
+        self._trim = _Sweep(f"the history of {queue.name}", trim, TRIM_INTERVAL_S)
         self._purges: list[_Sweep] = []
         if options.keep_dead_ms is not None:
             purge = partial(_purge_dead_letters, queue, options.keep_dead_ms)
@@ -195,8 +215,8 @@ class Maintenance(Helper):
     async def _tick(self, is_first: bool) -> bool:
         """Do what the queue needs. Return false if this must be repeated at once."""
         copies, is_failing = time.monotonic() >= self._next_copy_at, self._retries.is_failing
-        self._retry_at = math.inf
-        if (needs := await self._read_needs(copies)) is None:
+        self._retry_at, trims = math.inf, self._trim.is_due
+        if (needs := await self._read_needs(copies, trims)) is None:
             self._due_at = self._extra_tick_at = math.inf  # the tick that reaches the server sets them again
             self._awaited_until = -math.inf
             return True
@@ -218,14 +238,22 @@ class Maintenance(Helper):
         if needs.due_ms == 0 or is_failing(_PROMOTING) or is_failing(_FIRING):
             await self._promote(is_tick=True)
         sweeps = self._sweeps + self._purges if needs.sweeps or is_first else self._purges
+        if trims and needs.sweeps:
+            sweeps = [*sweeps, self._trim]
+        elif trims:
+            self._trim.skip()
         return is_done and not sum([await sweep.step() for sweep in sweeps])
 
-    async def _read_needs(self, copies: bool) -> Needs | None:
+    async def _read_needs(self, copies: bool, trims: bool) -> Needs | None:
         """Return what the queue needs, or ``None`` if the server is unavailable."""
         awaited_ms = self._awaited_ms if now() < self._awaited_until else b""
         try:
             needs = await read_needs(
-                self._queue, waits=self._waiting.relies_on_ticks, copies=copies, awaited_ms=awaited_ms
+                self._queue,
+                waits=self._waiting.relies_on_ticks,
+                copies=copies,
+                awaited_ms=awaited_ms,
+                trims=trims,
             )
         except Exception as error:  # an error here must not stop the worker
             is_refused = refuses_one_operation(error)  # the tick then takes every step without asking

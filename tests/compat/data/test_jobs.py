@@ -488,6 +488,18 @@ async def test_arguments_keep_their_time_zones_and_unset_fields(conn):
     assert reminder.model_fields_set == {"at"}
 
 
+@releases_with("completed_history")
+async def test_completed_job_keeps_its_record(conn):
+    (job,) = await conn.queue("completed_history").admin.completed(text="ada@")
+
+    assert (job.lane, job.arguments, job.result, job.log) == (
+        LANE_NAME,
+        {"to": "ada@example.org"},
+        "sent",
+        ["accepted"],
+    )
+
+
 @releases_with("lane_names")
 async def test_lane_keeps_its_name_and_is_resumed_by_it(conn):
     app, queue, lanes = emq.App(conn.url), conn.queue("lane_names"), []

@@ -8,8 +8,10 @@ import re
 import subprocess
 import sys
 from collections.abc import Iterator
+from datetime import timedelta
 from pathlib import Path
 
+import emq
 from tests.emq.django.new_project import Project
 from tests.support.waiting import eventually
 
@@ -79,6 +81,22 @@ for name, permission in users.items():
     user = User.objects.create(username=name, is_staff=name != "customer")
     user.user_permissions.add(Permission.objects.get(codename=permission))
 """
+
+
+async def send_receipts(url: str, queue: str) -> None:
+    """Complete six jobs of a task with a history. Three of them are for ada@example.org."""
+    app = emq.App(url)
+
+    @app.task(queue=queue, name="send_receipt", history=timedelta(days=30))
+    async def send_receipt(to: str, order: int) -> str:
+        return f"250 OK, queued as {order * 7_919:X}"
+
+    names = ("ada", "bo", "ada", "cy", "ada", "bo")
+    with contextlib.closing(app._producer):
+        for order, name in enumerate(names, 1_147):
+            await send_receipt.using(lane="acme").aenqueue(f"{name}@example.org", order)
+    async with emq.connect(url) as conn:
+        await emq.Worker(conn.queue(queue), emq.tasks(app)).run(until_empty=True)
 
 
 def django_project(folder: Path, url: str) -> Project:

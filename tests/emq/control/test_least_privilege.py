@@ -24,7 +24,8 @@ pytestmark = pytest.mark.slow
 COMMANDS = """
 queues; stats cm; watch cm --looks 1; workers; tasks; peek cm; browse cm; dead cm; lanes cm; repeats cm; job cm {dead};
 repeats cm --run task:report; limit cm CUS:7 1 --ordered; rate cm 100; pause cm --lane CUS:7; resume cm --lane CUS:7;
-requeue cm --task plain --retries; remove cm --task plain;
+browse cm completed --text a; browse cm retrying; lanes cm --retrying; requeue cm --task plain --retries;
+ remove cm --task plain;
 requeue cm --all; cancel cm {later}; remove cm {dead} --yes; purge cm --older 1s --yes; repair cm --apply; recount cm;
 drain cm --scheduled --yes; pause cm; obliterate cm --force --yes
 """
@@ -45,7 +46,7 @@ async def run_tasks(conn: emq.Connector, engine: sa.Engine) -> dict[str, str]:
             raise emq.Again
         return saved
 
-    plain = app.task(queue="cm", name="plain")(lambda: None)
+    plain = app.task(queue="cm", name="plain", history=3_600)(lambda: None)
     elsewhere = app.task(queue="other", name="elsewhere")(lambda: None)
     unserved = app.task(queue="unserved", name="unserved")(lambda: None)
     limited = app.task(queue="cm", name="limited", limit=1, rate=(100, 1))(lambda: None)
@@ -72,6 +73,7 @@ async def run_tasks(conn: emq.Connector, engine: sa.Engine) -> dict[str, str]:
             await until(conn.queue("unserved").pending_size, holds=lambda size: size == 0)
             with engine.connect() as connection:
                 await until(lambda: not connection.scalar(sa.text("SELECT count(*) FROM emq_outbox")))
+    assert await conn.queue("cm").admin.forget_completed(id=(await conn.queue("cm").admin.completed())[0].id)
     return ids
 
 

@@ -23,6 +23,7 @@ from emq.outbox.receipts import Receipts
 from emq.outbox.rows import Row
 from emq.queue import deaths, job_lookup, task_jobs, tick
 from emq.queue.admin import Admin
+from emq.queue.completed import CompletedJobs
 from emq.queue.lane_sweep import LaneSweep
 from emq.queue.repeats import Repeats
 from emq.queue.search import Search
@@ -266,6 +267,18 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("labels", "Search.labels", [[b""] * 5] * 2, lambda jobs, _: Search(jobs).labels([ID] * 2)),
     ("remove_waiting", "task_jobs.remove", [1, 0], lambda jobs, _: task_jobs.remove(jobs, [ID] * 2)),
     ("retry_now", "task_jobs.retry_now", [1, 0], lambda jobs, _: task_jobs.retry_now(jobs, [ID] * 2)),
+    (
+        "history_trim",
+        "CompletedJobs.trim",
+        0,
+        lambda jobs, _: CompletedJobs(jobs._conn, Keyspace("cm")).trim(),
+    ),
+    (
+        "history_forget",
+        "CompletedJobs.delete",
+        2,
+        lambda jobs, _: CompletedJobs(jobs._conn, Keyspace("cm")).delete("send", [b"a", b"b"]),
+    ),
     ("update_data", "Admin.update_data", 1, lambda _, admin: admin.update_data(ID, b"")),
     ("update_progress", "Admin.update_progress", 1, lambda _, admin: admin.update_progress(ID, "")),
     ("add_log", "Admin.add_log", [1], lambda _, admin: admin.add_log(ID, "")),

@@ -16,6 +16,7 @@ from emq.monitoring.previews import Previews
 from emq.outbox.receipts import Receipts
 from emq.queue import deaths, job_lookup, task_jobs, tick
 from emq.queue.admin import Admin
+from emq.queue.completed import CompletedJobs
 from emq.queue.dead_letters import DeadLetters
 from emq.queue.flows import Flows
 from emq.queue.lane_sweep import LaneSweep
@@ -137,6 +138,7 @@ OWNERS = {
     "journal": journal,
     "permissions": permissions,
     "tick": tick,
+    "CompletedJobs": CompletedJobs,
     "Receipts": Receipts,
     "Search": Search,
 }
@@ -168,6 +170,8 @@ async def test_method_sends_the_keys_and_arguments_in_the_script_header(
         "logs": keys.logs(ID),
         "source": keys.lane(GROUP) if owner == "Lanes" else keys.pending,
     }
+    if owner == "CompletedJobs":
+        named["source"] = keys.history("send")
     if owner == "NodeKeeper":
         named["nodes"], named["base"] = NODE_KEYS
     items = 1 if method in ("enqueue", "complete", "deliver", "checkpoint") else 2

@@ -30,7 +30,18 @@ KINDS = {
 WAYS = ["single", "batch", "flow parent", "flow child", "transaction"]
 
 DJANGO_WAYS = ["single", "transaction"]  # its Tasks framework has no batches or flows
-DJANGO_OPTIONS = {"queue", "priority", "attempts", "timeout", "backoff", "cron", "overlap", "remember"}
+DJANGO_OPTIONS = {
+    "queue",
+    "priority",
+    "attempts",
+    "timeout",
+    "backoff",
+    "cron",
+    "overlap",
+    "remember",
+    "history",
+    "history_bytes",
+}
 
 HOUR = timedelta(hours=1)
 EFFECTS = {}
@@ -196,6 +207,23 @@ async def remember(case: Case):
     ]
     assert (round(long_ms / 300_000), round(short_ms / 300_000)) == (12, 1)
     assert await case.jobs.admin.states(ids) == ["completed", "absent"]
+
+
+@effect
+async def history(case: Case):
+    (recorded,) = await case.send(case.task(history=HOUR), "recorded")
+    await case.send(case.task(), "forgotten")
+    await case.work()
+    assert [(job.id, "recorded" in str(job.arguments)) for job in await case.jobs.admin.completed()] == [
+        (recorded, True)
+    ]
+
+
+@effect
+async def history_bytes(case: Case):
+    await case.send(case.task(history=HOUR, history_bytes=20_000), *["x" * 3_500] * 6)
+    await case.work()
+    assert len(await case.jobs.admin.completed()) == 4
 
 
 async def run_periodic(case: Case, **options) -> datetime:

@@ -142,14 +142,15 @@ async def test_every_live_page_of_emq_shows_a_change_and_keeps_the_focus_text_an
             for id in await jobs.admin.browse_ids(state):
                 await jobs.admin.add_log(id, "a new line")
         await fail(jobs, call("mail"))
-        await jobs.lanes.enqueue_many([(emq.group("CUS", 2), emq.mint("JOB"), call("mail"))])
+        await jobs.lanes.enqueue_many([(emq.group("CUS", n), emq.mint("JOB"), call("mail")) for n in (1, 2)])
+        await jobs.admin.pause()  # a filtered page has no counts in its tabs, but shows this
         await jobs.repeats.every("another report", every_ms=600_000, payload=call("mail"))
         await add_runs(jobs, runs_of("mail", [40]))
         await add_worker(jobs, "web-2")
 
     paths = await check_live_pages(operator, await operator.find_pages(), change)
 
-    tabs = {f"/queue/{jobs.name}/{tab}".rstrip("/") for tab in (*TABS, "job", "task")}
+    tabs = {f"/queue/{jobs.name}/{tab}".rstrip("/") for tab in {*TABS, "job", "task"} - {"completed"}}
     assert paths >= {"/", "/tasks", "/workers", *tabs}
 
 

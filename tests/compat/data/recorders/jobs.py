@@ -446,6 +446,19 @@ async def task_markers(conn: emq.Connector, ids: Ids) -> None:
     await emq.Worker(queue, emq.tasks(task.app)).run(until_empty=True)
 
 
+async def completed_history(conn: emq.Connector, ids: Ids) -> None:
+    """A completed job has left a record, which does not expire while this release is tested."""
+    app = emq.App(conn.url)
+
+    @app.task(queue="completed_history", name="send", history=timedelta(days=36_500))
+    async def send(job: emq.HeldJob, to: str) -> str:
+        await job.log("accepted")
+        return "sent"
+
+    ids["completed"] = (await send.using(lane=LANE_NAME).aenqueue("ada@example.org")).id
+    await emq.Worker(conn.queue("completed_history"), emq.tasks(app)).run(until_empty=True)
+
+
 async def projects(conn: emq.Connector, ids: Ids) -> None:
     """Two projects share a queue and the name of a scheduled task. Each has had a worker, and has a waiting call."""
     apps = {project: app_in(f"{project}.tasks", conn.url) for project in ("shop", "blog")}
@@ -502,6 +515,7 @@ async def main(redis_url: str, report_file: str) -> None:
         lane_names,
         task_keys,
         task_markers,
+        completed_history,
         projects,
         journal,
     ]
