@@ -1,8 +1,11 @@
 """A Flask app factory with a database. A letter and the job that sends it commit together."""
 
+import os
+import secrets
+from datetime import timedelta
 from pathlib import Path
 
-from flask import Blueprint, Flask, request
+from flask import Blueprint, Flask, Request, Response, abort, request
 from flask_sqlalchemy import SQLAlchemy
 from sqlalchemy.orm import Mapped, mapped_column
 
@@ -19,7 +22,7 @@ class Letter(db.Model):
     is_sent: Mapped[bool] = mapped_column(default=False)
 
 
-@app.task(attempts=3)
+@app.task(attempts=3, history=timedelta(days=30))
 def send(letter_id: int) -> None:
     db.session.get_one(Letter, letter_id).is_sent = True
     db.session.commit()
@@ -41,11 +44,20 @@ def show_letter(id: int) -> dict[str, object]:
     return {"to": letter.to, "is_sent": letter.is_sent}
 
 
+def console_access(request: Request) -> str:
+    given = request.authorization and request.authorization.password
+    password = os.environ.get("STAFF_PASSWORD")
+    if not (given and password and secrets.compare_digest(given.encode(), password.encode())):
+        abort(Response(status=401, headers={"WWW-Authenticate": "Basic"}))
+    return "write"
+
+
 def create_app() -> Flask:
     web = Flask(__name__, instance_path=str(Path.cwd()))
     web.config["SQLALCHEMY_DATABASE_URI"] = "sqlite:///letters.sqlite3"
     web.config.from_prefixed_env()
     web.register_blueprint(views)
+    web.register_blueprint(emq.console.blueprint(app, access=console_access), url_prefix="/jobs")
     db.init_app(web)
 
     app.url = web.config.get("REDIS_URL")

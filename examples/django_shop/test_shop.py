@@ -29,3 +29,8 @@ def test_the_export_reports_progress(db, run_tasks):
     run_tasks()
     result.refresh()
     assert (result.progress, result.return_value) == (100, ["ada@example.org"])
+
+
+def test_only_staff_see_the_console(client, admin_client):
+    assert client.get("/admin/jobs/").status_code == 302
+    assert admin_client.get("/admin/jobs/").status_code == 200

@@ -31,6 +31,7 @@ class Shell:
     def __init__(self, folder: Path, url: str) -> None:
         self.folder = folder
         self.env = os.environ | {"REDIS_URL": url, "PYTHONPATH": str(EXAMPLES), "HOME": str(folder)}
+        self.env["STAFF_PASSWORD"] = "open sesame"
 
     def run(self, *words: str | Path) -> list[str]:
         """Run a command to its end, and return the lines that it printed."""
@@ -88,6 +89,12 @@ def test_example_script_prints_its_result(shell: Shell, script: str, output: lis
     assert shell.run("-W", "error", EXAMPLES / script) == output
 
 
+def assert_console_needs_its_password(client: httpx.Client, queue: str, text: str) -> None:
+    url = f"/jobs/queue/{queue}/completed"
+    assert [client.get(url, auth=auth).status_code for auth in (None, ("ada", ""), ("ada", "x"))] == [401] * 3
+    assert text in client.get(url, auth=("ada", "open sesame")).text
+
+
 def test_flask_under_gunicorn_enqueues_and_shows_the_result(shell: Shell) -> None:
     with shell.serve(
         "gunicorn", "flask_app:web", "--bind", "127.0.0.1:0", "--workers", "2", "--preload"
@@ -97,6 +104,7 @@ def test_flask_under_gunicorn_enqueues_and_shows_the_result(shell: Shell) -> Non
 
         assert client.get(f"/letters/{id}").json() == {"to": "Ada", "is_sent": True}
         assert client.get("/letters/123").status_code == 404
+        assert_console_needs_its_password(client, "default", "letter_id")
 
 
 def test_fastapi_returns_the_typed_result_of_a_task(shell: Shell) -> None:
@@ -107,6 +115,7 @@ def test_fastapi_returns_the_typed_result_of_a_task(shell: Shell) -> None:
                 receipts = [
                     client.post("/orders", json={"item": "tea", "quantity": n}).json() for n in (2, 3)
                 ]
+                assert_console_needs_its_password(client, "orders", "tea")
         finally:
             worker.terminate()
 

@@ -1,8 +1,11 @@
+from django.contrib import admin
 from django.contrib.auth.models import User
 from django.db import transaction
 from django.http import HttpResponse, JsonResponse
 from django.shortcuts import redirect
 from django.urls import path
+
+from emq.django import console
 
 from .tasks import export_emails, send_welcome
 
@@ -37,3 +40,4 @@ def show_export(request, id):
 
 
 urlpatterns = [path("signup", sign_up), path("exports", start_export), path("exports/<id>", show_export)]
+urlpatterns += [path("admin/jobs/", console.urls()), path("admin/", admin.site.urls)]

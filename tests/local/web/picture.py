@@ -3,6 +3,7 @@
 python -m tests.local.web.picture page           # the manual's picture of a group
 python -m tests.local.web.picture miniapp        # the README's picture of the Mini App
 python -m tests.local.web.picture consoles       # the consoles, after two minutes of simulated traffic
+python -m tests.local.web.picture history        # a reader's search of the history, in a mounted console
 python -m tests.local.web.picture phone FOLDER   # every main screen on a phone, with contact sheets
 """
 
@@ -16,7 +17,7 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -30,6 +31,7 @@ from codemojex.testing.setup import Servers, Setup, running_game
 from emq import console
 from emq.embedded.server import EmbeddedServer
 from emq.testing import queue_server
+from tests.emq.control import mounts
 from tests.flows.contests import JOIN, play
 from tests.local.web import incident, phone_screens
 from tests.local.web.conftest import served
@@ -47,9 +49,12 @@ _DAYS = ((6, 5, 7), (4, 6, 6), (7, 5, 6), (5, 5, 8), (6, 7, 4))  # the guesses o
 
 async def take(which: list[str], redis_url: str) -> None:
     """Take these pictures, or all."""
-    is_valid = len(which) == 2 if which[:1] == ["phone"] else set(which) <= {"miniapp", "page", "consoles"}
+    names = {"miniapp", "page", "consoles", "history"}
+    is_valid = len(which) == 2 if which[:1] == ["phone"] else set(which) <= names
     if not is_valid:
-        sys.exit("usage: python -m tests.local.web.picture [miniapp] [page] [consoles] | phone FOLDER")
+        sys.exit(
+            "usage: python -m tests.local.web.picture [miniapp] [page] [consoles] [history] | phone FOLDER"
+        )
     executable = find_chromium()
     if executable is None:
         sys.exit("no Chromium: set CHROMIUM, or put chromium or google-chrome on PATH")
@@ -66,7 +71,26 @@ async def take(which: list[str], redis_url: str) -> None:
             async with consoles() as addresses:
                 for name, address in addresses.items():
                     await screenshot_console(browser, address, IMAGES / f"{name}.png")
+        if "history" in which or not which:
+            await _take_history(browser)
         await browser.close()
+
+
+async def _take_history(browser: Browser) -> None:
+    (port,) = free_ports(1)
+    async with AsyncExitStack() as stack:
+        home, url = (
+            Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="emq-"))),
+            f"redis://127.0.0.1:{port}",
+        )
+        stack.push_async_callback((await EmbeddedServer.start(home / "queue", port=port)).stop)
+        await mounts.send_receipts(url, "mail")
+        origin = stack.enter_context(mounts.serve("flask", home, url, "--preload"))
+        page = await browser.new_page(viewport={"width": _WIDTH, "height": 560}, device_scale_factor=_SCALE)
+        await page.goto(f"{origin}/login/reader")
+        await page.goto(f"{origin}/staff/jobs/queue/mail/completed?text=ada@")
+        await page.screenshot(path=IMAGES / "completed.png")
+        await page.close()
 
 
 async def _play_contest(game: Game) -> None:
@@ -133,8 +157,7 @@ async def screenshot_console(
     page = await browser.new_page(
         viewport={"width": width, "height": height}, color_scheme=scheme, device_scale_factor=_SCALE
     )
-    await page.goto(address)  # this logs in, and leads to the first page
-    await page.goto(address.partition("?")[0])
+    await page.goto(address)
     await expect(page.locator("#pulse[data-state=live]")).to_be_visible()
     await page.screenshot(path=to)
     await page.close()
