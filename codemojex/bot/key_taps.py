@@ -12,6 +12,7 @@ from codemojex.bot.raw_updates import RawUpdate, chat_of, is_id, kind_of, parse_
 from codemojex.bot.turn import toast_answer
 from codemojex.play.actions.guesses import SubmittedGuess
 from codemojex.play.actions.keyboard import ComposedDraft, PressResult
+from codemojex.play.actions.touches import Touches
 from codemojex.play.context import Actor
 from codemojex.play.outbox.buttons import ButtonAction, CallbackAnswer, Tap, read_tap
 from codemojex.play.rooms.rooms import ChatRef
@@ -25,6 +26,11 @@ class KeyTap(NamedTuple):
     actor: Actor
     tap: Tap
     query_id: str
+
+    @property
+    def touches(self) -> Touches:
+        """Whether the tap submits the draft or only edits it."""
+        return Touches.TAPPED_GUESS if self.tap.key is ButtonAction.SUBMIT else Touches.DRAFT
 
     def answer(self, result: PressResult, texts: Texts) -> CallbackAnswer:
         """Return the toast that shows the draft, confirms the guess, or explains the refusal."""

@@ -399,7 +399,7 @@ def render_requested(tx: Connection, selections: Sequence[ChatSelection], now: d
                 shared_cards.append(show)
             else:
                 show()
-        run_pipelined(tx, shared_cards)
+        run_pipelined(tx, *shared_cards)
 
 
 def claim_notices(tx: Connection, notices: Sequence[Notice], now: datetime) -> None:

@@ -94,7 +94,7 @@ def lock_players_and_groups(tx: Connection, ids: Collection[int]) -> None:
     """
     if len(ids) > 1 and tx.dialect.name == "postgresql":
         locks = (_LOCK_PLAYERS, [id for id in ids if id > 0]), (_LOCK_GROUPS, [id for id in ids if id < 0])
-        run_pipelined(tx, [partial(tx.execute, lock, {"ids": some}) for lock, some in locks if some])
+        run_pipelined(tx, *(partial(tx.execute, lock, {"ids": some}) for lock, some in locks if some))
 
 
 def lock_shared_rooms(

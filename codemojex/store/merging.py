@@ -1,4 +1,4 @@
-"""Decorators that let the calls in `pipelining.run_together` share a query. Elsewhere they change nothing."""
+"""`merged` lets the requests of a round share a query. Outside `pipelining.run_together` it changes nothing."""
 
 from __future__ import annotations
 
@@ -12,7 +12,6 @@ from codemojex.store.pipelining import run_pipelined, together
 
 _Arguments = tuple[Hashable, ...]
 _Keyed = TypeVar("_Keyed", bound=Callable[..., Mapping[Any, Any] | None])
-_Query = TypeVar("_Query", bound=Callable[..., Any])
 
 
 def merged(query: _Keyed) -> _Keyed:
@@ -27,7 +26,7 @@ def merged(query: _Keyed) -> _Keyed:
         for keys, args in calls:
             all_keys.setdefault(args, {}).update(dict.fromkeys(keys))
         queries = [partial(query, tx, list(keys), *args) for args, keys in all_keys.items()]
-        results = dict(zip(all_keys, run_pipelined(tx, queries), strict=True))
+        results = dict(zip(all_keys, run_pipelined(tx, *queries), strict=True))
         return [_select(results[args], keys) for keys, args in calls]
 
     @wraps(query)
@@ -35,23 +34,6 @@ def merged(query: _Keyed) -> _Keyed:
         return together(answer, tx, (keys, args))
 
     return cast(_Keyed, call)
-
-
-def shared(query: _Query) -> _Query:
-    """Run the concurrent calls of ``query(tx, *args)`` that have equal ``args`` once, and give all the same result.
-
-    The rules of `merged` apply, and no caller may change the result.
-    """
-
-    @merged
-    def answer(tx: Connection, calls: Collection[_Arguments]) -> dict[_Arguments, Any]:
-        return dict(zip(calls, run_pipelined(tx, [partial(query, tx, *args) for args in calls]), strict=True))
-
-    @wraps(query)
-    def call(tx: Connection, *args: Hashable) -> Any:
-        return answer(tx, [args])[args]
-
-    return cast(_Query, call)
 
 
 def _select(results: Mapping[Hashable, Any] | None, keys: Collection[Hashable]) -> dict[Hashable, Any] | None:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from functools import partial
 
-from codemojex.store.merging import merged, shared
+from codemojex.store.merging import merged
 from codemojex.store.pipelining import run_together
 
 
 async def _together(store, query, *calls):
-    return await store.read(lambda tx: run_together(tx, [partial(query, tx, *args) for args in calls]))
+    return list(await store.read(lambda tx: run_together(tx, [partial(query, tx, *args) for args in calls])))
 
 
 async def test_merged_combines_the_keys_of_calls_with_equal_arguments(store):
@@ -24,15 +24,3 @@ async def test_merged_combines_the_keys_of_calls_with_equal_arguments(store):
 
     assert results == [{1: 10, 2: 20}, {2: 20}, {1: 7}, {}]
     assert queries == [([1, 2, -3], 10), ([1], 7)]
-
-
-async def test_shared_runs_equal_calls_once(store):
-    queries = []
-
-    @shared
-    def find(_, name):
-        queries.append(name)
-        return name.upper() or None
-
-    assert await _together(store, find, ["a"], [""], ["a"]) == ["A", None, "A"]
-    assert queries == ["a", ""]

@@ -14,7 +14,7 @@ from codemojex.play.people import players
 from codemojex.play.people.players import Person
 from codemojex.store import postgres, schema
 from codemojex.store.engine import StoreDown, is_disconnect, open_store
-from codemojex.store.pipelining import run_both, run_pipelined
+from codemojex.store.pipelining import run_pipelined
 from codemojex.store.threads import compute_in_thread
 from tests.play.makers import T0
 from tests.support.statements import round_trips, rows
@@ -37,7 +37,7 @@ def register(tx, id):
 
 
 def register_all(tx, count=6, *others):
-    return run_pipelined(tx, [*(partial(register, tx, id) for id in range(1, count + 1)), *others])
+    return list(run_pipelined(tx, *(partial(register, tx, id) for id in range(1, count + 1)), *others))
 
 
 def sql(tx, statement):
@@ -65,7 +65,9 @@ async def test_an_inner_pipeline_shares_the_round_trips_of_the_outer_one(postgre
 
 async def test_a_call_sees_what_the_first_statements_of_earlier_calls_wrote(store):
     def register_and_count(tx):
-        return run_both(tx, partial(register_all, tx, 4), sql(tx, "SELECT count(*) FROM players"))[1].scalar()
+        return run_pipelined(tx, partial(register_all, tx, 4), sql(tx, "SELECT count(*) FROM players"))[
+            1
+        ].scalar()
 
     assert await store.transact(register_and_count) == 4
 
@@ -97,9 +99,9 @@ async def test_each_call_keeps_its_own_context_variables(postgres_store):
         return variable.get()
 
     def work(tx):
-        return run_pipelined(tx, [partial(call, tx, id) for id in (1, 2)]), variable.get()
+        return run_pipelined(tx, partial(call, tx, 1), partial(call, tx, 2)), variable.get()
 
-    assert await postgres_store.transact(work) == ([1, 2], 0)
+    assert await postgres_store.transact(work) == ((1, 2), 0)
 
 
 @pytest.mark.parametrize("expected", [IntegrityError, ZeroDivisionError])
@@ -122,7 +124,7 @@ async def test_a_failure_unwinds_every_call_and_a_savepoint_undoes_them(store, e
     def work(tx):
         inner = [partial(bystander, tx), partial(fail, tx)]
         with pytest.raises(expected), tx.begin_nested():
-            run_pipelined(tx, [partial(register, tx, 9), partial(run_pipelined, tx, inner)])
+            run_pipelined(tx, partial(register, tx, 9), partial(run_pipelined, tx, *inner))
         assert unwound
         register_all(tx, 2)
 

@@ -41,7 +41,7 @@ def _greet_group(turn: Turn) -> None:
 
 
 def _start_cost(payload: str) -> Sequence[RateLimitKind]:
-    return join.cost if has_code(payload) else chats.register.cost
+    return join.cost if has_code(payload) else (RateLimitKind.COMMAND,)
 
 
 def _touches(arguments: Sequence[str]) -> Touches:

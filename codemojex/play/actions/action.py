@@ -24,10 +24,8 @@ class Action(Generic[P, R]):
     cost: Sequence[RateLimitKind]
     private_only: bool
     open_to_banned: bool
-    keeps_cache: bool
     read_only: bool
     touches: Touches
-    crowded: bool
 
     def __post_init__(self) -> None:
         update_wrapper(self, self.apply)
@@ -45,7 +43,7 @@ class Action(Generic[P, R]):
         try:
             return self.apply(ctx, *args, **kwargs)
         finally:
-            if not self.keeps_cache:
+            if not (self.read_only or self.touches is Touches.GUESS):
                 ctx.session.cache.clear()
 
 
@@ -58,10 +56,8 @@ def action(
     cost: Sequence[RateLimitKind] = (RateLimitKind.COMMAND,),
     private_only: bool = False,
     open_to_banned: bool = False,
-    keeps_cache: bool = False,
     read_only: bool = False,
     touches: Touches = Touches.OTHERS,
-    crowded: bool = False,
 ) -> _Decorator:
     """Return a decorator that wraps a function in an `Action`, so that `Runner.run` can run it.
 
@@ -69,15 +65,11 @@ def action(
         cost: the rate limits that a call counts against.
         private_only: the action is refused in groups.
         open_to_banned: banned players may call the action in their private chat.
-        keeps_cache: the action changes nothing that the session's `ReadCache` holds, so the cache is not cleared
-            afterwards.
         read_only: the action writes nothing for an actor in the Mini App, so it needs no write transaction.
-        touches: whose rows the action writes, if the Mini App runs it. In chat, the `command` declares that.
-        crowded: a crowd in the Mini App calls the action all at once. Its calls then get batches of their own, so they
-            stay in step and hold up no other action. It must be ``read_only``, or touch only its player or chat.
+        touches: whose rows the action writes. In chat, it is the `command` whose declaration plans the rounds.
     """
 
     def decorate(apply: Callable[Concatenate[Context, P], R], /) -> Action[P, R]:
-        return Action(apply, cost, private_only, open_to_banned, keeps_cache, read_only, touches, crowded)
+        return Action(apply, cost, private_only, open_to_banned, read_only, touches)
 
     return decorate

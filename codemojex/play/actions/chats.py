@@ -12,9 +12,12 @@ from codemojex.play.rooms import rooms
 from codemojex.store import monitor_state
 
 
-@action(private_only=True, keeps_cache=True)
 def register(ctx: Context) -> None:
-    """Store the player and their private chat, so that hints and the coach can reach them."""
+    """Store the player and their private chat, so that hints and the coach can reach them.
+
+    This precedes an action in that chat and is not one itself, so the action finds both rows in the session's cache.
+    """
+    ctx.check_access()
     ctx.register()
     ctx.room()
 
@@ -90,7 +93,7 @@ def migrate(ctx: Context, old_id: int, new_id: int) -> None:
         ctx.announce(*moved_chat.notices)
 
 
-@action(keeps_cache=True)
+@action()
 def record_first_warning(ctx: Context, subject: str) -> bool:
     """Record a warning to the actor about ``subject`` in this chat, and return whether it is the first one."""
     return once.record_if_new(ctx.tx, ctx.actor.chat.id, once.subject_for(subject, ctx.actor.id), ctx.now)

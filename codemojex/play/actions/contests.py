@@ -15,7 +15,7 @@ from codemojex.play.lifecycle.schedules import placeholder_player
 from codemojex.play.outbox import cards
 from codemojex.play.rooms import group_links
 from codemojex.play.rooms.rooms import Room
-from codemojex.store.pipelining import run_both
+from codemojex.store.pipelining import run_pipelined
 
 
 @action()
@@ -40,8 +40,8 @@ def play(ctx: Context, message_id: int | None = None) -> bool:
     Args:
         message_id: the post whose contest to join. For any other message, it is that of the actor's group or topic.
     """
-    player, room = run_both(ctx.tx, ctx.register, partial(_room_of, ctx, message_id))
-    is_new, _ = run_both(
+    player, room = run_pipelined(ctx.tx, ctx.register, partial(_room_of, ctx, message_id))
+    is_new, _ = run_pipelined(
         ctx.tx,
         partial(contestants.join, ctx.tx, room.id, player.id, ctx.today, ctx.now),
         lambda: _enter(ctx, _resume(ctx, room, ctx.daily_day())),
@@ -95,13 +95,13 @@ def memberships(ctx: Context) -> list[ContestMembership]:
     return contestants.memberships(ctx.tx, ctx.player_id(), ctx.now)
 
 
-@action(cost=(), keeps_cache=True, read_only=True)
+@action(cost=(), read_only=True)
 def listing(ctx: Context, day: str) -> Listing:
     """Return the groups that list the player, who has finished the daily of ``day``, with their standings."""
     return contestants.listing(ctx.tx, ctx.actor.id, day, day_end(day, ctx.rules.tz), ctx.now)
 
 
-@action(cost=(), keeps_cache=True, read_only=True)
+@action(cost=(), read_only=True)
 def is_left_out(ctx: Context, token: str) -> bool:
     """Return whether the token from a post's link names a group that does not list the player."""
     link = group_links.parse(ctx.rules.key, token)

@@ -77,7 +77,7 @@ class Addition:
     outcome: AddOutcome
 
 
-@action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True, crowded=True)
+@action(cost=(RateLimitKind.TAP,), read_only=True)
 def overview(ctx: Context, day: str | None = None) -> FriendsView:
     """Return the player's friends, requests and suggestions. Does not register the player.
 
@@ -117,7 +117,7 @@ def review(ctx: Context) -> FriendsView:
     return overview(ctx)
 
 
-@action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
+@action(cost=(RateLimitKind.TAP,), read_only=True)
 def opponent_keys(ctx: Context, game_id: int) -> list[str]:
     """Return the keys of the player's rival in a duel, or of the other guessers in a room's game.
 
@@ -131,7 +131,7 @@ def opponent_keys(ctx: Context, game_id: int) -> list[str]:
     return [_key(ctx, id) for id in ids if id is not None and id != ctx.actor.id]
 
 
-@action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
+@action(cost=(RateLimitKind.TAP,), read_only=True)
 def inspect_link(ctx: Context, token: str) -> LinkOffer:
     """Return what a link offers the player."""
     sender = links.find_sender(ctx.tx, token, ctx.now)

@@ -15,15 +15,17 @@ from codemojex.game.pins import Slots, merge, read_guess
 from codemojex.game.refusals import Forwarded, GameOver, GuessRefused, NotAName, WrongLength
 from codemojex.game.words import Reading, TextKind, Vocabulary
 from codemojex.play.actions.action import action
+from codemojex.play.actions.touches import Touches
 from codemojex.play.admission import routing
 from codemojex.play.admission.guesses import Receipt, Source
+from codemojex.play.admission.phases import Phase
 from codemojex.play.admission.routing import Intent
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.rooms import games
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room
-from codemojex.store.pipelining import Phase, together
+from codemojex.store.pipelining import together
 
 # For this long after a group's game ends, emojis that fit its keyboard are treated as a late guess, not as chatter.
 _LATE_GUESS_WINDOW = timedelta(seconds=10)
@@ -76,7 +78,7 @@ class _SentCode(NamedTuple):
     with_words: bool = False
 
 
-@action(cost=(RateLimitKind.GUESS,), keeps_cache=True)
+@action(cost=(RateLimitKind.GUESS,), touches=Touches.GUESS)
 def submit(ctx: Context, message: TypedText, game_id: int | None = None) -> SubmittedGuess:
     """Submit emojis, or their names, to the player's current game or to ``game_id``.
 
@@ -88,7 +90,7 @@ def submit(ctx: Context, message: TypedText, game_id: int | None = None) -> Subm
     return _submit(ctx, message, game_id)
 
 
-@action(keeps_cache=True)
+@action(touches=Touches.GUESS)
 def submit_words(ctx: Context, message: TypedText) -> SubmittedGuess | NotAGuess:
     """Submit free text if it is clearly a guess. Raises the same errors as `submit`."""
     game = ctx.running(ctx.target_room())
@@ -107,7 +109,7 @@ def submit_words(ctx: Context, message: TypedText) -> SubmittedGuess | NotAGuess
     return NotAGuess(game, unknown_symbols=tuple(symbol for symbol in named_symbols if symbol not in keys))
 
 
-@action(keeps_cache=True)
+@action(touches=Touches.GUESS)
 def find_suggestion(ctx: Context, message: TypedText) -> tuple[str, ...] | None:
     """Return the guess that a message contains among other emojis or words, for the player to confirm."""
     game = ctx.running(ctx.target_room())
@@ -117,7 +119,7 @@ def find_suggestion(ctx: Context, message: TypedText) -> tuple[str, ...] | None:
     return reading.symbols if reading.kind is TextKind.POSSIBLE_GUESS else None
 
 
-@action(cost=(RateLimitKind.GUESS,), keeps_cache=True)
+@action(cost=(RateLimitKind.GUESS,), touches=Touches.GUESS)
 def submit_overheard(ctx: Context, message: TypedText) -> SubmittedGuess | None:
     """Submit a group message if it is plainly a guess for the group's game. Return None for conversation.
 
@@ -149,7 +151,7 @@ def submit_overheard(ctx: Context, message: TypedText) -> SubmittedGuess | None:
     return _submit(ctx, replace(message, text=code))
 
 
-@action(cost=(), keeps_cache=True)
+@action(cost=(), touches=Touches.GUESS)
 def is_new_guess(ctx: Context, message: TypedText, sent_at: datetime) -> bool:
     """Return whether a message that cannot count, such as an edit, holds a guess that the open game does not have.
 
@@ -211,9 +213,9 @@ def _submit(ctx: Context, message: TypedText, game_id: int | None = None) -> Sub
 
 def _is_quote(ctx: Context, sent: _SentCode) -> bool:
     """Return whether a code among words has already been guessed. Wait for the batch's guesses that decide this."""
-    is_quote = together(_find_quotes, ctx.tx, sent, Phase.COMPARE)
+    is_quote = together(_find_quotes, ctx.tx, sent, Phase.FIND_QUOTES)
     while is_quote is None:
-        is_quote = together(_find_quotes, ctx.tx, sent, Phase.COMPARE_AGAIN)
+        is_quote = together(_find_quotes, ctx.tx, sent, Phase.FIND_QUOTES_AGAIN)
     return is_quote
 
 

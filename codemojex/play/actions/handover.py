@@ -23,7 +23,7 @@ class ChatScreen(Enum):
     LOBBY = auto()
 
 
-@action(private_only=True, keeps_cache=True)
+@action(private_only=True, read_only=True)
 def destination(ctx: Context, game_id: int | None) -> ChatScreen:
     """Return the way to the given game if the player can continue it, or else to what an ordinary launch opens.
 

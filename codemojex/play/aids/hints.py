@@ -23,8 +23,8 @@ from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
 from codemojex.store.locks import keep_game_open
-from codemojex.store.merging import merged, shared
-from codemojex.store.pipelining import run_both, together
+from codemojex.store.merging import merged
+from codemojex.store.pipelining import run_pipelined, together
 from codemojex.store.predicates import is_published, is_seat
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, RowId, TelegramId, games, guesses, hints, rooms
@@ -104,7 +104,7 @@ def prepare_search(
         locked: see `choose_position`.
     """
     earlier_hints = revealed_symbols(tx, game.id, player_id)
-    clues, own_guesses = run_both(
+    clues, own_guesses = run_pipelined(
         tx, partial(_visible_clues, tx, game, player_id), partial(_own_guesses, tx, game.id, player_id)
     )
     return Search(
@@ -140,7 +140,7 @@ def ask(
     facts.check_open()
     is_daily = facts.day is not None
     earlier_hints = revealed_symbols(tx, game.id, player.id)
-    own_guesses, is_cracked = run_both(
+    own_guesses, is_cracked = run_pipelined(
         tx,
         partial(_own_guesses, tx, game.id, player.id),
         partial(_is_cracked, tx, game.id, player.id if is_daily else None),
@@ -152,7 +152,7 @@ def ask(
     if is_cracked:
         raise AlreadySolved if is_daily else GameOver
     position = position or together(_run_searches, tx, prepare_search(tx, game, player.id, pins))
-    symbol = _read_symbol_at(tx, game.id, position)
+    symbol = _read_symbols_at(tx, [game.id], position)[game.id]
     number = len(earlier_hints)
     if RevealedSymbol(symbol, None) in earlier_hints:
         # A hint from before version 0.3.0 named this symbol. A symbol is stored once per player, so that hint gains
@@ -269,8 +269,8 @@ def _visible_guesses(tx: Connection, game: GameView, player_id: int) -> Sequence
     return tx.execute(query, {"game": game.id, "player": player_id}).all()
 
 
-@shared
-def _read_symbol_at(tx: Connection, game_id: int, position: int) -> str:
-    """Return one symbol of the secret. The rest of the secret stays in the database."""
-    query = select(func.substr(games.c.secret, position, 1)).where(games.c.id == game_id)
-    return str(tx.execute(query).scalar_one())
+@merged
+def _read_symbols_at(tx: Connection, game_ids: Collection[int], position: int) -> dict[int, str]:
+    """Return one symbol of each game's secret. The rest of the secret stays in the database."""
+    query = select(games.c.id, func.substr(games.c.secret, position, 1)).where(in_list(games.c.id, "games"))
+    return {row[0]: row[1] for row in tx.execute(query, {"games": game_ids})}

@@ -13,7 +13,7 @@ from codemojex.game.duels import DuelResult
 from codemojex.game.friends import Progress, day_winners
 from codemojex.play.friends import friendships
 from codemojex.play.friends.friendships import Contact
-from codemojex.store.merging import shared
+from codemojex.store.merging import merged
 from codemojex.store.predicates import any_row
 from codemojex.store.schema import days, games, guesses, hints, players, rooms, tallies
 from codemojex.store.statements import in_list
@@ -109,10 +109,16 @@ def compare(tx: Connection, player_id: int, day: str) -> list[FriendResult]:
     return sorted(map(as_row, contacts), key=_display_order)
 
 
-@shared
 def distribution(tx: Connection, day: str) -> dict[int, int]:
     """Return how many players have finished a daily, by the number of guesses needed; 0 stands for not cracked."""
-    return {row.guesses: row.players for row in tx.execute(_SELECT_TALLIES, {"day": day})}
+    return _distributions(tx, [day])[day]
+
+
+@merged
+def _distributions(tx: Connection, days: Collection[str]) -> dict[str, dict[int, int]]:
+    return {
+        day: {row.guesses: row.players for row in tx.execute(_SELECT_TALLIES, {"day": day})} for day in days
+    }
 
 
 def _display_order(row: FriendResult) -> tuple[int, int]:

@@ -30,7 +30,7 @@ from codemojex.play.results.standings import Standings, standings
 from codemojex.play.rooms.games import GameState
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
-from codemojex.store.pipelining import run_both, run_pipelined
+from codemojex.store.pipelining import run_pipelined
 from codemojex.store.predicates import is_crack
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, JobId, UtcDateTime, games, guesses, players, rooms
@@ -289,10 +289,8 @@ def _write_notices(
     # statements. They must still be locked before the groups' posts, because the previous release locks them in
     # that order, and the opposite order would deadlock with its workers.
     writes = [partial(puzzles.add_to_tallies, tx, finish_counts), partial(cards.create_posts, tx, new_posts)]
-    _, post_refs = run_both(
-        tx, partial(run_pipelined, tx, writes), partial(posts.refresh, tx, mint, now, finishers)
-    )
-    return refs + post_refs
+    *_, post_refs = run_pipelined(tx, *writes, partial(posts.refresh, tx, mint, now, finishers))
+    return [*refs, *post_refs]
 
 
 def _daily_points(

@@ -15,7 +15,7 @@ from codemojex.play.outbox.priority import Priority
 from codemojex.play.people import players as player_queries
 from codemojex.play.people.languages import DEFAULT, SCREEN_READER_SUFFIX, language_for
 from codemojex.play.rooms import rooms
-from codemojex.store.pipelining import run_both
+from codemojex.store.pipelining import run_pipelined
 from codemojex.store.records import fetch
 from codemojex.store.schema import chats, players, updates
 from codemojex.store.statements import in_list
@@ -87,7 +87,7 @@ def addressees(tx: Connection, ids: Collection[int]) -> dict[int, Addressee]:
     """Return the addressee of each known chat, using one query for private chats and one for groups."""
     result: dict[int, Addressee] = {}
     people, groups = [id for id in ids if id > 0], [id for id in ids if id < 0]
-    people_rows, group_rows = run_both(
+    people_rows, group_rows = run_pipelined(
         tx,
         lambda: fetch(tx, _SELECT_PLAYERS, {"ids": people}) if people else [],
         lambda: fetch(tx, _SELECT_GROUPS, {"ids": groups}) if groups else [],

@@ -32,7 +32,7 @@ from codemojex.play.people.preferences import checks_drafts
 from codemojex.play.rooms.games import COLUMNS, GameView, as_view
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.boards import BoardRow, FeedLine, boards, guesses_by_card
-from codemojex.store.pipelining import run_both
+from codemojex.store.pipelining import run_pipelined
 from codemojex.store.predicates import any_row, is_crack
 from codemojex.store.records import fetch
 from codemojex.store.schema import (
@@ -163,7 +163,7 @@ def card_views(tx: Connection, requested_cards: Collection[Card]) -> dict[int, C
     games = {row.id: as_view(row) for row in rows}
     own_games = {row.card: games[row.id] for row in rows if row.player_id is not None}
     shared_ids = {row.id for row in rows if row.kind not in (RoomKind.PRIVATE, RoomKind.DAILY)}
-    own_guesses, boards_by_game = run_both(
+    own_guesses, boards_by_game = run_pipelined(
         tx,
         partial(guesses_by_card, tx, own_games),
         lambda: boards(tx, [games[id] for id in shared_ids]) if shared_ids else {},
@@ -212,7 +212,7 @@ def _add_daily_goals(tx: Connection, views: dict[int, CardView]) -> None:
         if view.day is not None and view.player_id is not None and view.playing:
             cards_by_day[view.day][view.player_id] = card_id
     for day, card_by_player in cards_by_day.items():
-        progress, friends = run_both(
+        progress, friends = run_pipelined(
             tx,
             partial(load_daily_progress, tx, card_by_player.keys(), day),
             partial(friends_to_beat, tx, card_by_player.keys(), day),

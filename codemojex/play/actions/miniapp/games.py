@@ -99,7 +99,7 @@ def start(
     return snapshot(ctx, result.game.id)
 
 
-@action(touches=Touches.PLAYER, crowded=True)
+@action(touches=Touches.PLAYER)
 def daily(ctx: Context) -> GameSnapshot:
     """Start or resume today's daily. If the player has finished it, the snapshot includes their result."""
     with in_private(ctx) as chat_ctx:
@@ -126,7 +126,7 @@ def rematch(ctx: Context, game_id: int, confirmed_race: int | None = None) -> En
         return _entered(chat_ctx, challenges.rematch(chat_ctx, game_id, confirmed_race))
 
 
-@action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True, crowded=True)
+@action(cost=(RateLimitKind.TAP,), read_only=True)
 def hint_search(ctx: Context, game_id: int, number: int) -> given_hints.Search | None:
     """Return the search for the hint with this 1-based number, or None if that is not the player's next hint."""
     game = require_seat(ctx, game_id).game
@@ -135,7 +135,7 @@ def hint_search(ctx: Context, game_id: int, number: int) -> given_hints.Search |
     return search if number == len(search.earlier_hints) + 1 <= given_hints.MAX_HINTS else None
 
 
-@action(touches=Touches.PLAYER, crowded=True)
+@action(touches=Touches.PLAYER)
 def hint(ctx: Context, game_id: int, number: int, position: int | None = None) -> GameSnapshot:
     """Take the hint with this 1-based number, unless the player already has it.
 
@@ -191,7 +191,7 @@ def give_up(ctx: Context, game_id: int) -> GameSnapshot:
     return snapshot(ctx, game_id)
 
 
-@action(touches=Touches.PLAYER, crowded=True)
+@action(touches=Touches.PLAYER)
 def share(ctx: Context, game_id: int) -> SharedResult:
     """Return the player's result in a game.
 

@@ -14,10 +14,10 @@ from codemojex.play.people import sightings
 from codemojex.play.people.sightings import Evidence, Presence, Sighting
 from codemojex.play.rooms import group_links
 from codemojex.play.rooms.rooms import ChatRef
-from codemojex.store.pipelining import run_both
+from codemojex.store.pipelining import run_pipelined
 
 
-@action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
+@action(cost=(RateLimitKind.TAP,), read_only=True)
 def find(ctx: Context, token: str) -> tuple[ChatRef, Evidence] | None:
     """Return the group that a link's token names, and what is known about the actor there; None if there is none.
 
@@ -30,7 +30,7 @@ def find(ctx: Context, token: str) -> tuple[ChatRef, Evidence] | None:
     return group, sightings.find_evidence(ctx.tx, ctx.rules.mark(ctx.actor.id), group.id, link[0], ctx.now)
 
 
-@action(cost=(), keeps_cache=True, touches=Touches.PLAYER)
+@action(cost=(), touches=Touches.PLAYER)
 def record_presence(ctx: Context, group_id: int, presence: Presence) -> None:
     """Store Telegram's answer about the actor's membership of a group."""
     sightings.record(ctx.tx, [Sighting(ctx.rules.mark(ctx.actor.id), group_id, presence)], {}, ctx.now)
@@ -48,7 +48,7 @@ def play(ctx: Context, launch_digest: str) -> bool:
     """
     if not sightings.record_launch(ctx.tx, launch_digest, ctx.actor.chat.id, ctx.now):
         return False
-    has_joined, _ = run_both(ctx.tx, partial(contests.play, ctx), partial(_renew_membership, ctx))
+    has_joined, _ = run_pipelined(ctx.tx, partial(contests.play, ctx), partial(_renew_membership, ctx))
     return has_joined
 
 

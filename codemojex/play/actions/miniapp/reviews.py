@@ -18,7 +18,7 @@ from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 
 
-@action(cost=(RateLimitKind.TAP,), touches=Touches.PLAYER, crowded=True)
+@action(cost=(RateLimitKind.TAP,), touches=Touches.PLAYER)
 def request(ctx: Context, game_id: int) -> dict[str, Any] | None:
     """Return the review as the data of a ``coach_reviews`` notice, or None while the coach is working on it.
 
@@ -46,7 +46,7 @@ def request(ctx: Context, game_id: int) -> dict[str, Any] | None:
     return state.data
 
 
-@action(cost=(), keeps_cache=True, read_only=True, crowded=True)
+@action(cost=(), read_only=True)
 def result(ctx: Context, game_id: int) -> dict[str, Any] | None:
     """Return the actor's review if it is ready. Not rate limited, because the front end polls it after `request`."""
     return _state(ctx, game_id).data

@@ -6,7 +6,7 @@ has played a duel.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime, timedelta
@@ -34,7 +34,7 @@ from codemojex.play.views.miniapp import profiles
 from codemojex.play.views.miniapp import rooms as room_views
 from codemojex.play.views.miniapp.profiles import DailyAttempt, Experience, Profile
 from codemojex.play.views.miniapp.snapshots import GameKind, GameSnapshot, RoomSnapshot
-from codemojex.store.merging import shared
+from codemojex.store.merging import merged
 
 _MAX_RIVALS = 5
 _EXPIRY_NOTICE_PERIOD = timedelta(minutes=50)
@@ -103,7 +103,7 @@ def read(ctx: Context) -> AppSession:
     place = (
         _private_place(ctx, profile, attempts)
         if actor.private
-        else _group_place(tx, actor.chat, ctx.rules.defaults)
+        else _group_places(tx, [actor.id], actor.chat, ctx.rules.defaults)[actor.id]
     )
     experience = profiles.experiences(tx, [(actor.id, place.game_id)])[actor.id, place.game_id]
     game = None if place.game_id is None else snapshot(ctx, place.game_id)
@@ -128,12 +128,15 @@ def read(ctx: Context) -> AppSession:
     )
 
 
-@shared
-def _group_place(tx: Connection, group: ChatRef, defaults: RequestedOptions) -> _Place:
+@merged
+def _group_places(
+    tx: Connection, player_ids: Collection[int], group: ChatRef, defaults: RequestedOptions
+) -> dict[int, _Place]:
     room = rooms.find(tx, group) or Room(0, RoomKind.GROUP, group.id, group.thread_id or 0, "")
     game = games.find_open_game(tx, room) or games.last_closed_game(tx, room)
     # A group's options do not depend on the player.
-    return _Place(None if game is None else game.id, options_for(tx, room, 0, None, defaults))
+    place = _Place(None if game is None else game.id, options_for(tx, room, 0, None, defaults))
+    return dict.fromkeys(player_ids, place)
 
 
 def _private_place(ctx: Context, profile: Profile, attempts: _Attempts) -> _Place:

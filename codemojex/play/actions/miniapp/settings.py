@@ -30,7 +30,7 @@ class AppSettings:
     reminder: Reminder
 
 
-@action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
+@action(cost=(RateLimitKind.TAP,), read_only=True)
 def show(ctx: Context) -> AppSettings:
     """Return the player's own settings, even if the app was opened from a group."""
     chosen_values = preferences.chosen(ctx.tx, ctx.actor.id)

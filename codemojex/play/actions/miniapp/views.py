@@ -25,7 +25,7 @@ from codemojex.play.views.miniapp.snapshots import GameSnapshot, RoomSnapshot
 from codemojex.play.views.miniapp.versions import Version
 from codemojex.play.views.stats import LevelStats, StatsView
 
-_read_action = action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True, crowded=True)
+_read_action = action(cost=(RateLimitKind.TAP,), read_only=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,7 +74,7 @@ def stats(ctx: Context) -> AppStats:
     return _as_app_stats(stats_view.basic_stats(ctx.tx, [player_id], today)[player_id], today, calendar)
 
 
-@action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
+@action(cost=(RateLimitKind.TAP,), read_only=True)
 def leaderboard(ctx: Context, period: Period) -> tuple[Leaders, bool]:
     """Return the global leaderboards, and whether they show the actor's name to other players."""
     return records.leaderboard(ctx, period), preferences.chosen(ctx.tx, ctx.actor.id).get("name") == "shown"

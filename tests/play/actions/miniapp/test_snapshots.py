@@ -16,6 +16,7 @@ from codemojex.game.notes import Notes
 from codemojex.game.par import par_for
 from codemojex.game.refusals import NotYourGame
 from codemojex.play.actions import chats, settings
+from codemojex.play.actions.action import action as as_action
 from codemojex.play.actions.miniapp import games, rooms, views
 from codemojex.play.actions.miniapp.access import game_snapshots
 from codemojex.play.actions.miniapp.games import EntryStatus
@@ -207,7 +208,7 @@ async def test_reading_a_session_stores_nothing(app):
 
 
 async def test_session_reflects_settings_and_earlier_games(app):
-    await app.run(in_chat(ADA), chats.register)
+    await app.run(in_chat(ADA), as_action()(chats.register))
     await app.run(in_chat(ADA), settings.change, "language", "ru")
     await app.run(in_chat(ADA), settings.change, "mode", "classic")
     await app.guess(ADA, await app.solo(), SECRET)
