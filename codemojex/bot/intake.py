@@ -38,6 +38,7 @@ from codemojex.bot.raw_updates import (
     ordering_keys,
 )
 from codemojex.bot.router import Router, UpdateOutcome
+from codemojex.concurrency.part import Part
 from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.actions.runner import GATE_MAX_AGE_S, Runner
 from codemojex.play.admission import updates
@@ -61,7 +62,7 @@ _IDLE_RELOAD_DELAY_S = 8.0
 _MAX_ATTEMPTS = 3
 
 
-class Intake:
+class Intake(Part):
     """Processes batches of raw Telegram updates and commits their effects to the database.
 
     Attributes:
@@ -73,6 +74,7 @@ class Intake:
     """
 
     def __init__(self, runner: Runner, bot: Bot) -> None:
+        super().__init__()
         self.counts: dict[UpdateOutcome, int] = dict.fromkeys(UpdateOutcome, 0)
         self.admitted = 0
         self.is_open = False
@@ -88,9 +90,7 @@ class Intake:
         self._held_player_ids: frozenset[int] | None = None  # people whose updates are held; None if unknown
         self._gate = Gate()
         self._is_gate_stale = False
-        self._wakeup = asyncio.Event()
         self._lock = asyncio.Lock()
-        self._stop = asyncio.Event()
 
     def reread(self) -> None:
         """Search for work that another bot committed but did not dispatch before it died."""
@@ -106,20 +106,13 @@ class Intake:
                 async with self._lock:
                     await self._refresh_gate()
             self._wakeup.clear()
-            await asyncio.gather(
-                sleep_unless_stopped(self._stop, GATE_MAX_AGE_S), self._wait_for_held_player()
-            )
+            await asyncio.gather(self._sleep(GATE_MAX_AGE_S), self._wait_for_held_player())
             is_waiting = self._gate.closed_at is not None or self._held_player_ids != frozenset()
             if not (is_waiting or self._wakeup.is_set() or self._stop.is_set()):
                 self._is_gate_stale = True
                 await sleep_unless_stopped(self._wakeup, _IDLE_RELOAD_DELAY_S)
                 if self._wakeup.is_set():  # `handle` is reloading them
-                    await sleep_unless_stopped(self._stop, GATE_MAX_AGE_S)
-
-    def stop(self) -> None:
-        """Make `run` return. `handle` keeps working."""
-        self._stop.set()
-        self._wakeup.set()
+                    await self._sleep(GATE_MAX_AGE_S)
 
     async def handle(self, batch: Sequence[RawUpdate]) -> int | None:
         """Process and commit ``batch``. Once this returns, the batch may be acknowledged to Telegram.

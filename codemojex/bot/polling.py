@@ -25,7 +25,8 @@ from codemojex.bot.failover import Handover
 from codemojex.bot.intake import Intake
 from codemojex.bot.raw_updates import RawUpdate, dates_of
 from codemojex.concurrency.outages import OutageLog
-from codemojex.concurrency.retry import Retry, database_backoff, should_log, sleep_unless_stopped
+from codemojex.concurrency.part import Part
+from codemojex.concurrency.retry import Retry, database_backoff, should_log
 from codemojex.config.proxy import Proxy
 from codemojex.game.deadlines import CatchUp
 from codemojex.net.bot_api import AiohttpRequest, describe_error, retry_delay_s
@@ -114,7 +115,7 @@ _LEADER_CHECK_INTERVAL_S = 0.5  # the interval at which a standby process checks
 _HEARTBEAT_INTERVAL_S = 2.0
 
 
-class Poller:
+class Poller(Part):
     """Passes updates from Telegram to the intake in order, and acknowledges each only after its commit.
 
     Args:
@@ -135,6 +136,7 @@ class Poller:
         handover: Handover | None = None,
         catch_up: CatchUp | None = None,
     ) -> None:
+        super().__init__()
         self.last_good_at: float | None = None
         self.standby = False
         self.last_error = ""
@@ -147,7 +149,6 @@ class Poller:
         self._handover = handover
         self._catch_up = catch_up or CatchUp(0, uptime_s, machine_time)
         self._offset: int | None = None
-        self._stop = asyncio.Event()
         self._poll_cancel_scope: asyncio.Timeout | None = None
         self._retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
         self._stall_retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
@@ -183,7 +184,7 @@ class Poller:
 
     def stop(self) -> None:
         """Stop fetching. `run` returns once the batch in flight is committed."""
-        self._stop.set()
+        super().stop()
         if self._poll_cancel_scope and not self._poll_cancel_scope.expired():
             self._poll_cancel_scope.reschedule(0)
 
@@ -268,7 +269,7 @@ class Poller:
                 event_key="polling.updates_repeated",
                 times=self._stall_retry.failures,
             )
-        await sleep_unless_stopped(self._stop, delay_s)
+        await self._sleep(delay_s)
 
     async def _remove_webhook(self, error: Conflict) -> None:
         """Delete a webhook that blocks polling, after a backoff in case another deployment keeps setting it."""
@@ -288,7 +289,7 @@ class Poller:
         self._conflicts = self._conflicts + 1 if now - self._last_conflict_at < _CONFLICT_WINDOW_S else 1
         self._last_conflict_at = now
         if self._is_leader() and self._conflicts <= _MAX_CONFLICT_RETRIES:
-            await sleep_unless_stopped(self._stop, _CONFLICT_RETRY_S * random.uniform(0.5, 1.0))
+            await self._sleep(_CONFLICT_RETRY_S * random.uniform(0.5, 1.0))
             return
         self._polling_since = None
         if not self.standby:
@@ -303,7 +304,7 @@ class Poller:
     async def _stand_by(self, deadline: float) -> None:
         """Wait until the given time, or until the leader stops or its heartbeat expires."""
         while (remaining_s := deadline - time.monotonic()) > 0 and not self._stop.is_set():
-            await sleep_unless_stopped(self._stop, min(remaining_s, _LEADER_CHECK_INTERVAL_S))
+            await self._sleep(min(remaining_s, _LEADER_CHECK_INTERVAL_S))
             if self._handover and await self._handover.consume_stop_signal():
                 log.info("the polling process is stopping; taking over", event_key="polling.handover")
                 self.standby, self._polling_since = False, time.monotonic() - _LEADER_AFTER_S
@@ -336,7 +337,7 @@ class Poller:
                     error=self.last_error,
                     tries=failures,
                 )
-        await sleep_unless_stopped(self._stop, delay_s)
+        await self._sleep(delay_s)
 
     def _record_success(self) -> None:
         """Clear the failure state after a successful poll."""

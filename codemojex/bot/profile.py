@@ -22,7 +22,8 @@ from codemojex.bot.descriptions import publish_description, publish_short_descri
 from codemojex.bot.handlers import command_table
 from codemojex.bot.menu_button import publish_menu_button
 from codemojex.bot.webhook import Webhook
-from codemojex.concurrency.retry import Retry, sleep_unless_stopped
+from codemojex.concurrency.part import Part
+from codemojex.concurrency.retry import Retry
 from codemojex.net.bot_api import describe_error, retry_delay_s
 from codemojex.play.people.languages import DEFAULT, LANGUAGES
 from codemojex.store.engine import Store, StoreDown
@@ -120,7 +121,7 @@ _CHECK_INTERVAL_S = 20.0
 _INITIAL_BACKOFF_S = 1.0
 
 
-class ProfileMonitor:
+class ProfileMonitor(Part):
     """Checks the bot's name and webhook every 20 seconds, because both can be changed externally.
 
     Args:
@@ -132,11 +133,11 @@ class ProfileMonitor:
     """
 
     def __init__(self, bot: Bot, webhook: Webhook | None) -> None:
+        super().__init__()
         self.pending: int | None = None
         self.delivery_failed_at: datetime | None = None
         self._bot = bot
         self._webhook = webhook
-        self._stop = asyncio.Event()
 
     async def run(self) -> None:
         """Call `check` periodically until `stop` is called.
@@ -157,11 +158,7 @@ class ProfileMonitor:
             else:
                 retry.succeeded()
                 delay_s = _CHECK_INTERVAL_S
-            await sleep_unless_stopped(self._stop, delay_s)
-
-    def stop(self) -> None:
-        """Make `run` return after the current check."""
-        self._stop.set()
+            await self._sleep(delay_s)
 
     async def check(self) -> None:
         """Refresh the bot's username, and compare the webhook with the one Telegram reports."""

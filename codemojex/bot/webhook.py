@@ -28,7 +28,8 @@ from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.polling import ALLOWED_UPDATES, BATCH_SIZE
 from codemojex.bot.raw_updates import MAX_BYTES, InvalidUpdate, RawUpdate, dates_of, is_json, read_update
 from codemojex.concurrency.batcher import Batcher
-from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
+from codemojex.concurrency.part import Part
+from codemojex.concurrency.retry import Retry, should_log
 from codemojex.config.settings import WEBHOOK_SECRET_PATTERN, Settings
 from codemojex.game.deadlines import CatchUp
 from codemojex.net.bot_api import describe_error, retry_delay_s
@@ -135,7 +136,7 @@ def _endpoint(url: str) -> tuple[str | None, int | None, str]:
     return parts.hostname, parts.port, parts.path or "/"
 
 
-class Webhook:
+class Webhook(Part):
     """Passes posted updates to the intake, and answers 200 after the commit.
 
     Args:
@@ -158,6 +159,7 @@ class Webhook:
         address: WebhookAddress,
         catch_up: CatchUp | None = None,
     ) -> None:
+        super().__init__()
         self.is_set = False
         self.last_good_at: float | None = None
         self.checked_at: float | None = None
@@ -174,7 +176,6 @@ class Webhook:
         self._in_flight = 0
         self._registered_at = 0.0
         self._warned_event_keys: set[str] = set()
-        self._stop = asyncio.Event()
 
     @property
     def is_listening(self) -> bool:
@@ -182,7 +183,7 @@ class Webhook:
         return self.is_set and not self._stop.is_set() and not self.commits.problem(time.monotonic())
 
     async def run(self) -> None:
-        """Listen, register the webhook, and serve until `stop` is called.
+        """Listen, register the webhook, and serve until `stop` is called and the requests in flight are answered.
 
         The webhook stays registered afterwards, so Telegram keeps new updates until the bot is back.
 
@@ -200,10 +201,6 @@ class Webhook:
         finally:
             await server.close()
             await self._batcher.close()
-
-    def stop(self) -> None:
-        """Stop listening. `run` returns once the requests in flight are committed and answered."""
-        self._stop.set()
 
     async def compare(self, info: WebhookInfo) -> None:
         """Register the webhook again if Telegram reports another one, and record any delivery failure or backlog.
@@ -267,7 +264,7 @@ class Webhook:
                         event_key="webhook.set_failed",
                         error=self.last_error,
                     )
-                await sleep_unless_stopped(self._stop, delay_s)
+                await self._sleep(delay_s)
             else:
                 log.info("webhook registered", event_key="webhook.set", url=self._address.url)
                 self.is_set, self.last_error = True, ""

@@ -6,13 +6,13 @@ the queue reports repeats as duplicates.
 
 from __future__ import annotations
 
-import asyncio
 from functools import partial
 
 import structlog
 
 import emq
 from codemojex.concurrency.outages import OutageLog
+from codemojex.concurrency.part import Part
 from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.aids import coaching
 from codemojex.scoring.guess_lanes import GuessLanes
@@ -25,7 +25,7 @@ _POLL_INTERVAL_S = 5.0
 _IDLE_POLL_INTERVAL_S = 15.0  # finds the requests of a process that died before it enqueued them
 
 
-class CoachRequests:
+class CoachRequests(Part):
     """Enqueues new coach requests immediately, and periodically re-enqueues those that are still unanswered.
 
     Args:
@@ -33,18 +33,12 @@ class CoachRequests:
     """
 
     def __init__(self, lanes: GuessLanes, store: Store) -> None:
+        super().__init__()
         self._lanes = lanes
         self._store = store
-        self._stop = asyncio.Event()
-        self._wakeup = asyncio.Event()
 
     def wake(self) -> None:
         """Signal that a new request has been committed."""
-        self._wakeup.set()
-
-    def stop(self) -> None:
-        """Ask `run` to return."""
-        self._stop.set()
         self._wakeup.set()
 
     async def run(self) -> None:

@@ -36,7 +36,7 @@ _OUTAGE_RETRY_MS = 5_000
 _MAX_ATTEMPTS = 3
 
 
-class CoachWorker:
+class CoachWorker(RestartableWorker):
     """Answers coach requests one at a time, round-robin across players.
 
     Args:
@@ -55,22 +55,7 @@ class CoachWorker:
         self._announce = announce
         self._clock = clock
         options = emq.WorkerOptions(concurrency=1, batch=1, beat_ms=_HEARTBEAT_MS)
-        self._worker = RestartableWorker(
-            partial(emq.Worker, conn.queue(queue), self._answer, options=options)
-        )
-
-    @property
-    def worker(self) -> emq.Worker:
-        """The underlying queue worker, which holds the counters."""
-        return self._worker.worker
-
-    async def run(self) -> None:
-        """Answer requests until `stop` is called. The worker keeps running through queue and database outages."""
-        await self._worker.run()
-
-    def stop(self) -> None:
-        """Stop claiming requests. `run` returns once the current one is answered."""
-        self._worker.stop()
+        super().__init__(partial(emq.Worker, conn.queue(queue), self._answer, options=options))
 
     async def _answer(self, job: emq.HeldJob) -> emq.Outcome:
         with bound_contextvars(**id_fields(job=[job.id])):

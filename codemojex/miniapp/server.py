@@ -13,6 +13,7 @@ from aiohttp import web
 
 from codemojex.concurrency.loop_delay import LoopDelay
 from codemojex.concurrency.outages import OutageLog
+from codemojex.concurrency.part import Part
 from codemojex.concurrency.retry import should_log
 from codemojex.config.locales import DEFAULT, LANGUAGES
 from codemojex.game.refusals import GameRefused, GuessRefused
@@ -61,7 +62,7 @@ _SLOW_CLOCK = Cause(
 )
 
 
-class MiniAppServer:
+class MiniAppServer(Part):
     """Serves the page and the API.
 
     Args:
@@ -77,6 +78,7 @@ class MiniAppServer:
     def __init__(
         self, services: Services, authenticator: Authenticator, site: Site, connections: int
     ) -> None:
+        super().__init__()
         self.services = services
         self.stats = services.stats
         self.address: tuple[str, int] | None = None
@@ -101,7 +103,6 @@ class MiniAppServer:
             count_field="requests",
         )
         self._future_launches = 0
-        self._stop = asyncio.Event()
 
     async def listen(self, host: str, port: int) -> None:
         """Start accepting requests.
@@ -117,10 +118,6 @@ class MiniAppServer:
         """Serve until `stop`, then `close`."""
         await self._stop.wait()
         await self.close()
-
-    def stop(self) -> None:
-        """Ask `run` to return."""
-        self._stop.set()
 
     async def close(self) -> None:
         """Stop listening, and give the requests in flight two seconds to finish."""

@@ -16,7 +16,7 @@ from sqlalchemy import Connection
 
 import emq
 from codemojex.concurrency.outages import OutageLog
-from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.concurrency.part import Part
 from codemojex.monitoring.readiness import PartState
 from codemojex.store import heartbeats
 from codemojex.store.clock import database_time
@@ -37,7 +37,7 @@ _NOT_READY_STATES = {"starting": ProcessState.STARTING, "standing by": ProcessSt
 _Reports = Mapping[Role, tuple[ProcessState, str]]
 
 
-class HeartbeatWriter:
+class HeartbeatWriter(Part):
     """Writes each role's state to the database every `HEARTBEAT_INTERVAL_S`, on each change, and at shutdown.
 
     It runs on the event loop, so a blocked loop stops the heartbeats too.
@@ -50,6 +50,7 @@ class HeartbeatWriter:
     def __init__(
         self, store: Store, readiness: Callable[[], Mapping[Role, PartState]], secrets: Iterable[str] = ()
     ) -> None:
+        super().__init__()
         self._store = store
         self._readiness = readiness
         self._secrets = tuple(secrets)
@@ -61,7 +62,6 @@ class HeartbeatWriter:
             errors=StoreError,
             count_field="tries",
         )
-        self._stop = asyncio.Event()
 
     async def run(self) -> None:
         """Write heartbeats until `stop`, retrying while the database is unavailable."""
@@ -76,7 +76,7 @@ class HeartbeatWriter:
             wait_s = _CHECK_INTERVAL_S
             if is_steady:
                 wait_s = min(_STEADY_CHECK_FACTOR * wait_s, next_write_at - time.monotonic())
-            await sleep_unless_stopped(self._stop, max(wait_s, _CHECK_INTERVAL_S))
+            await self._sleep(max(wait_s, _CHECK_INTERVAL_S))
         # A role that never became ready stays "starting", so that failed starts do not count as restarts.
         started_roles = [
             role for role, (state, _) in self._reports().items() if state is not ProcessState.STARTING
@@ -84,10 +84,6 @@ class HeartbeatWriter:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(_SHUTDOWN_TIMEOUT_S):
                 await self._write(dict.fromkeys(started_roles, (ProcessState.STOPPED, "")))
-
-    def stop(self) -> None:
-        """Make `run` record the shutdown and return."""
-        self._stop.set()
 
     def _reports(self) -> _Reports:
         return {role: self._report(part) for role, part in self._readiness().items()}

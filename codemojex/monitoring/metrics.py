@@ -43,11 +43,24 @@ _MINIAPP_ERRORS = (
 _FAILED_SEND_OUTCOMES = ("unknown", "unsent", "rejected", "blocked", "moved", "vanished")
 
 
+# The `part` label of `codemojex_part_restarts_total`, by class. Dashboards select these, so they never change.
+PART_LABELS = {
+    "Poller": "intake", "Webhook": "intake", "Intake": "updates put off", "ProfileMonitor": "record",
+    "Bursts": "bursts", "OutageNotifier": "reassurance", "PrivacyWorker": "requests", "CoachRequests": "questions",
+    "MembershipRenewer": "memberships", "CallbackAnswers": "answers", "DecisionKeeper": "decisions",
+    "Scrubber": "scrubber", "DailyCheck": "daily check", "BackupScheduler": "backups", "Hub": "event streams",
+    "MiniAppServer": "mini app", "NoticeIntake": "notice intake", "Notifier": "notifier", "CoachWorker": "coach",
+    "ScoreWorker": "scoring worker", "HeartbeatWriter": "heartbeat", "Monitor": "monitor", "Sweeper": "sweep",
+    "GuessLanes": "shards", "ChangeRelay": "change relay", "Waker": "wake-ups", "SharedClock": "clock",
+    "ServerGuard": "server guard", "QueueGuard": "queue guard",
+}  # fmt: skip
+
+
 def collect_process_metrics(parts: Parts, states: Sequence[PartState]) -> Iterator[Metric]:
     """Yield this process's own metrics, without contacting any server."""
     yield _metric("codemojex_build_info", {emq.__version__: 1})
     yield _metric("codemojex_ready", _readiness_by_part(states))
-    restarts = dict(parts.restarts)
+    restarts = {PART_LABELS.get(name, name): count for name, count in parts.restarts.items()}
     yield _metric("codemojex_part_restarts", restarts)
     yield from _store_metrics(parts)
     yield from _sweep_metrics(parts)

@@ -6,7 +6,7 @@ import asyncio
 
 import structlog
 
-from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.concurrency.part import Part
 from codemojex.monitoring.alerts.alerter import Alerter
 from codemojex.monitoring.alerts.copies import Copy, DatabaseCopy, QueueCopy
 from codemojex.monitoring.checks import sources
@@ -26,7 +26,7 @@ _TIMEOUT_S = 8.0
 _SHUTDOWN_TIMEOUT_S = 1.0
 
 
-class Monitor:
+class Monitor(Part):
     """Runs the checks periodically, and passes their findings to the alerter.
 
     Args:
@@ -34,6 +34,7 @@ class Monitor:
     """
 
     def __init__(self, parts: Parts, alerter: Alerter | None) -> None:
+        super().__init__()
         parts.checks = target = parts.target()
         entry = parts.bot.entry if parts.bot else None
         target.bot_findings = BotFindings(parts.store, entry, parts.miniapp, parts.decision_keeper)
@@ -46,7 +47,6 @@ class Monitor:
         self._alerter = alerter
         self._queue_copy = QueueCopy(parts.queue, parts.settings.bot_id)
         self._logged_problems: set[str] = set()
-        self._stop = asyncio.Event()
 
     async def run(self) -> None:
         """Call `check` periodically until `stop`."""
@@ -63,10 +63,6 @@ class Monitor:
             stop_task.cancel()
             await asyncio.gather(loop_task, stop_task, self._checker.aclose(), return_exceptions=True)
 
-    def stop(self) -> None:
-        """Make `run` return."""
-        self._stop.set()
-
     async def check(self) -> list[Finding]:
         """Run one round of checks, send the alerts that are due, and return the findings."""
         findings, exported_checks = await self._checker.run(), checks_of(METRICS)
@@ -82,10 +78,10 @@ class Monitor:
         return findings
 
     async def _check_periodically(self) -> None:
-        await sleep_unless_stopped(self._stop, FIRST_DELAY_S)
+        await self._sleep(FIRST_DELAY_S)
         while not self._stop.is_set():
             has_problem = any(finding.is_problem for finding in await self.check())
-            await sleep_unless_stopped(self._stop, INTERVAL_S if has_problem else HEALTHY_INTERVAL_S)
+            await self._sleep(INTERVAL_S if has_problem else HEALTHY_INTERVAL_S)
 
     def _log_changes(self, findings: list[Finding]) -> None:
         for finding in findings:

@@ -15,6 +15,7 @@ import structlog
 from telegram import Bot
 from telegram.error import TelegramError
 
+from codemojex.concurrency.part import Part
 from codemojex.net.bot_api import describe_error
 from codemojex.play.outbox.buttons import Answer, InlineAnswer, MessageDeletion
 
@@ -24,7 +25,7 @@ log = structlog.get_logger(__name__)
 _TIMEOUT_ARGS = ("connect_timeout", "read_timeout", "write_timeout", "pool_timeout")
 
 
-class CallbackAnswers:
+class CallbackAnswers(Part):
     """Answer button presses and inline queries concurrently.
 
     Telegram does not rate limit answers. With a 150 ms round trip, 200 concurrent requests sustain 1,300 per second.
@@ -37,13 +38,13 @@ class CallbackAnswers:
     def __init__(
         self, bot: Bot, *, max_waiting: int = 2_000, parallel: int = 200, timeout_s: float = 5.0
     ) -> None:
+        super().__init__()
         self.sent = self.dropped = self.failed = 0
         self._bot = bot
         self._pending_answers: deque[Answer] = deque()
         self._max_waiting = max_waiting
         self._max_concurrency = parallel
         self._timeout_s = timeout_s
-        self._wakeup, self._stopping = asyncio.Event(), asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
 
     def answer(self, answers: Iterable[Answer]) -> None:
@@ -62,7 +63,7 @@ class CallbackAnswers:
     async def run(self) -> None:
         """Send answers until `stop` is called, then give those in flight time to finish."""
         try:
-            while not self._stopping.is_set():
+            while not self._stop.is_set():
                 self._wakeup.clear()
                 self._start_sends()
                 await self._wakeup.wait()
@@ -72,11 +73,6 @@ class CallbackAnswers:
             for task in self._tasks:
                 task.cancel()
             await asyncio.gather(*self._tasks, return_exceptions=True)
-
-    def stop(self) -> None:
-        """Stop sending. Answers that have not been started are discarded."""
-        self._stopping.set()
-        self._wakeup.set()
 
     def _start_sends(self) -> None:
         while self._pending_answers and len(self._tasks) < self._max_concurrency:

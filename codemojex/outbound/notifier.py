@@ -18,6 +18,7 @@ import structlog
 from structlog.contextvars import bind_contextvars
 from telegram import Bot
 
+from codemojex.concurrency.part import Part
 from codemojex.concurrency.retry import database_backoff
 from codemojex.outbound.claims import Outbox, TextsByLanguage
 from codemojex.outbound.housekeeper import Housekeeper
@@ -147,13 +148,16 @@ RESEND_DELAY_S = 6.0
 _HOUSEKEEPING_GRACE_S = 1.0  # enough to delete the board that the last message replaced
 
 
-class Notifier:
+class Notifier(Part):
     """Delivers the outbox's pending notices to Telegram.
 
     Attributes:
         send_latency, answer_latency: latency histograms; see `MessageSender`.
         throttle: the current send rate and its limit.
     """
+
+    # Long enough for a send that takes Telegram 8 s to answer. Cancelling it would cause a duplicate after a restart.
+    grace_s = 8.7
 
     def __init__(
         self,
@@ -164,6 +168,7 @@ class Notifier:
         clock: Clock | None = None,
         shared: SharedBudgets | None = None,
     ) -> None:
+        super().__init__()
         """Create a notifier. ``shared`` is None if no other process sends with this bot's token."""
         self.counts = NoticeCounts()
         self._options = options
@@ -187,7 +192,6 @@ class Notifier:
         self._shared_budgets = shared
         self._sends: set[asyncio.Task[None]] = set()
         self._probe_task: asyncio.Task[None] | None = None  # the turn that tests whether an outage is over
-        self._wakeup, self._stopping = asyncio.Event(), asyncio.Event()
         self._poll_at = float("-inf")
         self._poll_cursor: int | None = None
         self._is_first_poll = True
@@ -229,7 +233,7 @@ class Notifier:
             TokenRefused: Telegram rejected the bot's token. Pending messages are kept.
         """
         try:
-            while not self._stopping.is_set() and self._fatal_error is None:
+            while not self._stop.is_set() and self._fatal_error is None:
                 self._wakeup.clear()
                 await self._poll()
                 self._start_sends()
@@ -238,11 +242,6 @@ class Notifier:
             await self._shut_down()
         if self._fatal_error is not None:
             raise self._fatal_error
-
-    def stop(self) -> None:
-        """Stop starting sends. `run` returns once those in flight are settled, or after the grace period."""
-        self._stopping.set()
-        self._wakeup.set()
 
     async def _poll(self) -> None:
         """Query the database for chats with pending messages whose wake-up was missed.

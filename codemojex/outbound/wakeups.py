@@ -6,7 +6,6 @@ database, so a queue outage only delays delivery. Each chat has its own lane, so
 
 from __future__ import annotations
 
-import asyncio
 import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
@@ -15,6 +14,7 @@ from functools import partial
 import structlog
 
 import emq
+from codemojex.concurrency.part import Part
 from codemojex.concurrency.retry import Retry
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.outbox.priority import Priority
@@ -70,15 +70,14 @@ async def announce(lanes: emq.Lanes, refs: Sequence[NoticeRef]) -> bool:
     return True
 
 
-class Waker:
+class Waker(Part):
     """Enqueues wake-up jobs in bursts. Notices that arrive while one burst is in flight go in the next."""
 
     def __init__(self, lanes: emq.Lanes) -> None:
+        super().__init__()
         self._lanes = lanes
         # Only each chat's latest notice is kept. Its job runs after that commit, so it covers the earlier notices too.
         self._pending_refs: dict[int, NoticeRef] = {}
-        self._wakeup = asyncio.Event()
-        self._stopping = asyncio.Event()
 
     def announce(self, refs: Iterable[NoticeRef]) -> None:
         """Buffer wake-ups for notices that are committed. Never blocks or raises."""
@@ -95,21 +94,16 @@ class Waker:
     async def run(self) -> None:
         """Enqueue wake-ups until `stop` is called, then try once to enqueue the remaining ones."""
         retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
-        while not self._stopping.is_set():
+        while not self._stop.is_set():
             await self._wakeup.wait()
             self._wakeup.clear()
-            while self._pending_refs and not self._stopping.is_set():
+            while self._pending_refs and not self._stop.is_set():
                 if await self._flush():
                     retry.succeeded()
                 else:
-                    await retry.pause(self._stopping)
+                    await retry.pause(self._stop)
         while self._pending_refs and await self._flush():
             pass
-
-    def stop(self) -> None:
-        """Ask `run` to flush the buffer and return."""
-        self._stopping.set()
-        self._wakeup.set()
 
     async def _flush(self) -> bool:
         """Enqueue one burst and return whether that succeeded.
@@ -132,7 +126,7 @@ _BATCH_SIZE = 200
 _HEARTBEAT_MS = 30_000
 
 
-class NoticeIntake:
+class NoticeIntake(RestartableWorker):
     """Claims wake-up jobs from the queue, and tells the notifier which chats have pending notices.
 
     A job is completed as soon as its chat is woken. The notice itself is in the database, where the notifier finds it
@@ -146,22 +140,7 @@ class NoticeIntake:
         options = emq.WorkerOptions(batch=_BATCH_SIZE, beat_ms=_HEARTBEAT_MS)
         # A notice that is announced again, for example because it is overdue, must wake its chat again.
         wakeups = conn.queue(queue, remember_ms=0)
-        self._worker = RestartableWorker(
-            partial(emq.Worker, wakeups, batch=self._wake_chats, options=options)
-        )
-
-    @property
-    def worker(self) -> emq.Worker:
-        """The underlying queue worker, which holds the counters."""
-        return self._worker.worker
-
-    async def run(self) -> None:
-        """Process wake-ups until `stop` is called. The worker keeps running through queue outages."""
-        await self._worker.run()
-
-    def stop(self) -> None:
-        """Stop claiming jobs. `run` returns once the claimed jobs are settled."""
-        self._worker.stop()
+        super().__init__(partial(emq.Worker, wakeups, batch=self._wake_chats, options=options))
 
     async def _wake_chats(self, jobs: Sequence[emq.HeldJob]) -> Mapping[str, emq.Outcome]:
         wakeups = {job.id: read_payload(job.payload) for job in jobs}

@@ -21,6 +21,7 @@ from codemojex.bot.polling import Poller, UpdateSource
 from codemojex.bot.profile import ProfileMonitor, publish_profile
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.coach.requests import CoachRequests
+from codemojex.concurrency.part import Part
 from codemojex.concurrency.retry import Retry, should_log
 from codemojex.config.advice import OTHER_BOT_ADVICE
 from codemojex.config.settings import BadSettings, Settings
@@ -40,7 +41,6 @@ from codemojex.play.people.decisions import Deletion
 from codemojex.play.people.players import Player
 from codemojex.process.connections import make_bot
 from codemojex.process.inspector import inspect_in_child
-from codemojex.process.supervisor import Part
 from codemojex.process.wiring import App
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store import deployment
@@ -62,9 +62,6 @@ log = structlog.get_logger(__name__)
 
 # Errors that a restart cannot fix.
 FATAL_ERRORS = (InvalidToken,)
-
-# Long enough for a send that takes Telegram 8 s to answer. Cancelling the send would cause a duplicate after a restart.
-NOTIFIER_GRACE_S = 8.7
 
 _INITIAL_BACKOFF_S, _MAX_BACKOFF_S = 1.0, 15.0
 
@@ -99,8 +96,8 @@ async def open_telegram_parts(
     if not app.overrides.simulated:
         await keeper.prepare()
         app.watched.decision_keeper = keeper
-        parts.append(Part("decisions", keeper.run, keeper.stop))
-    parts.append(Part("scrubber", scrubber.run, scrubber.stop))
+        parts.append(keeper)
+    parts.append(scrubber)
     if settings.miniapp_url is not None:
         from codemojex.process.miniapp import open_miniapp
 
@@ -145,10 +142,7 @@ def _outbound_parts(app: App, bot: Bot) -> list[Part]:
     notifier = app.notifier = Notifier(app.store, bot, texts_in, options, Clock(app.clock), shared_budgets)
     wakeups = NoticeIntake(app.queue, settings.notify_queue, notifier.wake)
     app.watched.outbound = OutboundParts(notifier, wakeups)
-    return [
-        Part("notice intake", wakeups.run, wakeups.stop),
-        Part("notifier", notifier.run, notifier.stop, NOTIFIER_GRACE_S),
-    ]
+    return [wakeups, notifier]
 
 
 def _bot_parts(
@@ -188,17 +182,9 @@ def _bot_parts(
     profile_monitor = ProfileMonitor(bot, entry if isinstance(entry, Webhook) else None)
     renewer = MembershipRenewer(app.store, bot, app.announce, app.clock)
     app.watched.bot = BotParts(entry, profile_monitor, intake, answers, outage_notifier, renewer)
-    return runner, [
-        Part("intake", entry.run, entry.stop),
-        Part("updates put off", intake.run, intake.stop),
-        Part("record", profile_monitor.run, profile_monitor.stop),
-        Part("bursts", app.bursts.run, app.bursts.stop),
-        Part("reassurance", outage_notifier.run, outage_notifier.stop),
-        Part("requests", privacy_worker.run, privacy_worker.stop),
-        Part("questions", coach_requests.run, coach_requests.stop),
-        Part("memberships", renewer.run, renewer.stop),
-        Part("answers", answers.run, answers.stop),
-    ]
+    # The parts stop in this order, so that `Bursts` still enqueues the last guesses of the poller or the webhook.
+    receivers = entry, intake, profile_monitor, app.bursts
+    return runner, [*receivers, outage_notifier, privacy_worker, coach_requests, renewer, answers]
 
 
 def _build_entry(app: App, bot: Bot, intake: Intake, source: UpdateSource | None) -> Poller | Webhook:
@@ -222,7 +208,7 @@ def _daily_parts(app: App, bot_id: int, keeper: DecisionKeeper) -> list[Part]:
         return []
     check = DailyCheck(app.store, partial(inspect_in_child, settings.store_url, database_file), app.clock)
     # The check runs in another process, which would judge the data by another time than a test's clock.
-    parts = [Part("daily check", check.run, check.stop)] if app.overrides.clock is None else []
+    parts: list[Part] = [check] if app.overrides.clock is None else []
     if settings.backup_folder is None:
         return parts
     may_span_machines = database_file is None and settings.redis_url is not None
@@ -232,7 +218,7 @@ def _daily_parts(app: App, bot_id: int, keeper: DecisionKeeper) -> list[Part]:
     scheduler = BackupScheduler(
         settings, folder, database_file, app.clock, read_written_at, lease, check.check, keeper.wake
     )
-    return [*parts, Part("backups", scheduler.run, scheduler.stop)]
+    return [*parts, scheduler]
 
 
 def _build_rules(app: App) -> Rules:

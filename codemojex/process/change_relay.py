@@ -17,7 +17,8 @@ from itertools import islice
 import structlog
 
 import emq
-from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
+from codemojex.concurrency.part import Part
+from codemojex.concurrency.retry import Retry, should_log
 from codemojex.store.changes import Listener, Topic
 from emq.connection.urls import parse_url
 
@@ -30,7 +31,7 @@ _MAX_TOPICS = 5_000  # per message; subscribers find any further changes by poll
 _INITIAL_BACKOFF_S, _MAX_BACKOFF_S = 0.1, 5.0
 
 
-class ChangeRelay:
+class ChangeRelay(Part):
     """Publishes this process's changes, and receives those of other processes.
 
     Args:
@@ -38,6 +39,7 @@ class ChangeRelay:
     """
 
     def __init__(self, conn: emq.Connector, guess_queue: str) -> None:
+        super().__init__()
         self._is_subscribed = False
         self._conn = conn
         # The channel has the queue's prefix, so an ACL that allows the queue's channels allows this one too. The name
@@ -46,13 +48,11 @@ class ChangeRelay:
         self._sender_id = secrets.token_hex(4)
         self._pending: set[Topic] = set()
         self._receive: Callable[[], Coroutine[None, None, None]] | None = None
-        self._changed = asyncio.Event()
-        self._stop = asyncio.Event()
 
     def add(self, topics: Collection[Topic]) -> None:
         """Publish ``topics`` with the next message. This is a `Listener`."""
         self._pending.update(islice(topics, _MAX_TOPICS - len(self._pending)))
-        self._changed.set()
+        self._wakeup.set()
 
     def subscribe(self, on_change: Listener, on_missed: Callable[[], None]) -> None:
         """Make `run` pass the topics of other processes to ``on_change``.
@@ -70,17 +70,12 @@ class ChangeRelay:
         async with asyncio.TaskGroup() as tasks:
             receive_task = None if self._receive is None else tasks.create_task(self._receive())
             while not self._stop.is_set():
-                await self._changed.wait()
-                self._changed.clear()
+                await self._wakeup.wait()
+                self._wakeup.clear()
                 if self._pending and not await self._send():
-                    await sleep_unless_stopped(self._stop, NO_SUBSCRIBER_PAUSE_S)
+                    await self._sleep(NO_SUBSCRIBER_PAUSE_S)
             if receive_task is not None:
                 receive_task.cancel()
-
-    def stop(self) -> None:
-        """Make `run` return."""
-        self._stop.set()
-        self._changed.set()
 
     async def _listen(self, on_change: Listener, on_missed: Callable[[], None]) -> None:
         retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)

@@ -7,6 +7,7 @@ from functools import partial
 
 from telegram import Bot
 
+from codemojex.concurrency.part import Part
 from codemojex.miniapp.auth import Authenticator
 from codemojex.miniapp.call import Services
 from codemojex.miniapp.groups import ActorResolver
@@ -17,7 +18,6 @@ from codemojex.miniapp.site import Site
 from codemojex.miniapp.stats import MiniAppStats
 from codemojex.net.open_files import file_shares
 from codemojex.play.actions.runner import Runner
-from codemojex.process.supervisor import Part
 from codemojex.process.wiring import App
 from codemojex.store.clock import confirm_time
 from codemojex.texts.deep_links import bot_link
@@ -45,4 +45,4 @@ async def open_miniapp(stack: contextlib.AsyncExitStack, app: App, runner: Runne
         stack.push_async_callback(part.close)
     await server.listen(*settings.miniapp_address)
     app.watched.miniapp = server
-    return [Part("event streams", hub.run, hub.stop), Part("mini app", server.run, server.stop)]
+    return [hub, server]

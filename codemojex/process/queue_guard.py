@@ -9,7 +9,8 @@ from collections.abc import Iterator
 import structlog
 
 import emq
-from codemojex.concurrency.retry import should_log, sleep_unless_stopped
+from codemojex.concurrency.part import Part
+from codemojex.concurrency.retry import should_log
 from codemojex.config.settings import Settings
 from codemojex.process import data_folder
 from codemojex.process.claimant import Claimant, read_claimant
@@ -100,7 +101,7 @@ async def _is_queue_unclaimed(settings: Settings, claimant: Claimant) -> bool:
     return True
 
 
-class QueueGuard:
+class QueueGuard(Part):
     """Checks and claims the queues of one process. Its methods raise `ForeignQueue`, which stops the process.
 
     Queues are claimed only with the bot id that the database records as its owner, which is stored after Telegram has
@@ -114,6 +115,7 @@ class QueueGuard:
     """
 
     def __init__(self, settings: Settings, connections: Connections, *, simulated: bool) -> None:
+        super().__init__()
         self.settings = settings
         self.connections = connections
         self._store = connections.store
@@ -121,7 +123,6 @@ class QueueGuard:
         self._is_simulated = simulated
         self._bot_id: int | None = None
         self._refusals = 0
-        self._stop = asyncio.Event()
 
     async def check(self) -> None:
         """Check the queues before the process uses them, and before its bot claims the database."""
@@ -148,14 +149,10 @@ class QueueGuard:
     async def run(self) -> None:
         """Renew the claims at the sweep's interval until `stop`, because the server may lose its data."""
         while True:
-            await sleep_unless_stopped(self._stop, self.settings.sweep_seconds)
+            await self._sleep(self.settings.sweep_seconds)
             if self._stop.is_set():
                 return
             await self.claim()
-
-    def stop(self) -> None:
-        """Make `run` return."""
-        self._stop.set()
 
     async def _read_claimant(self) -> Claimant:
         if self._is_simulated:

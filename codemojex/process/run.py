@@ -14,6 +14,7 @@ from functools import partial
 
 import structlog
 
+from codemojex.concurrency.part import Part
 from codemojex.concurrency.runtime import reduced_gc
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.monitoring.alerts.alerter import Alerter
@@ -22,7 +23,7 @@ from codemojex.process.connections import Connections, open_connections
 from codemojex.process.new_database import prepare_default_database
 from codemojex.process.queue_guard import open_guarded_connections
 from codemojex.process.right_database import require_database
-from codemojex.process.supervisor import Part, Supervisor
+from codemojex.process.supervisor import Supervisor
 from codemojex.process.watchdog import systemd_watchdog
 from codemojex.process.wiring import App, Overrides
 from codemojex.store import revision
@@ -178,7 +179,7 @@ async def _open_guarded_parts(
     guard = await open_guarded_connections(stack, settings, webhook=roles.bot, simulated=overrides.simulated)
     app, parts = await _make_parts(stack, guard.settings, roles, overrides, guard.connections)
     await guard.claim()
-    return app, [*parts, Part("queue guard", guard.run, guard.stop)]
+    return app, [*parts, guard]
 
 
 async def open_parts(

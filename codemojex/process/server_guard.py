@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING
 import structlog
 
 from codemojex.concurrency.outages import OutageLog
-from codemojex.concurrency.retry import Retry, sleep_unless_stopped
+from codemojex.concurrency.part import Part
+from codemojex.concurrency.retry import Retry
 from emq.errors import NoServer
 
 if TYPE_CHECKING:
@@ -20,13 +21,13 @@ _MAX_BACKOFF_S = 15.0
 _CHECK_INTERVAL_S = 10.0  # for damage that does not end the server, such as a deleted socket file
 
 
-class ServerGuard:
+class ServerGuard(Part):
     """Restarts the embedded queue server after the server or the process that started it has exited."""
 
     def __init__(self, server: EmbeddedServer, interval_s: float = 1.0) -> None:
+        super().__init__()
         self._server = server
         self._interval_s = interval_s
-        self._stop = asyncio.Event()
 
     async def run(self) -> None:
         """Restart the server whenever it exits, until `stop`. Back off while it cannot be started."""
@@ -37,7 +38,7 @@ class ServerGuard:
         while True:
             if not retry.failures:
                 await self._wait_for_exit()
-            await sleep_unless_stopped(self._stop, wait_s)
+            await self._sleep(wait_s)
             if self._stop.is_set():
                 return
             with outages:
@@ -46,10 +47,6 @@ class ServerGuard:
                 wait_s = self._interval_s
                 continue
             wait_s = retry.next_s()
-
-    def stop(self) -> None:
-        """Make `run` return."""
-        self._stop.set()
 
     async def _wait_for_exit(self) -> None:
         """Wait until the server exits, `stop` is called or a periodic check is due."""

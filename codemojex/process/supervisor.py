@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Sequence
 
 import structlog
 
+from codemojex.concurrency.part import Part
 from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
 
 log = structlog.get_logger(__name__)
@@ -15,23 +15,6 @@ log = structlog.get_logger(__name__)
 _INITIAL_BACKOFF_S = 0.5
 _MAX_BACKOFF_S = 15.0
 _STABLE_AFTER_S = 60.0  # the backoff is reset if a part ran this long before it failed
-
-
-@dataclass(frozen=True, slots=True)
-class Part:
-    """A component that runs until it is stopped.
-
-    Attributes:
-        name: its name in logs and metrics.
-        run: returns after `stop` is called. Any exception counts as a failure.
-        stop: asks `run` to return, without waiting.
-        grace_s: how long the part may run after shutdown begins. The supervisor's grace period applies if it is longer.
-    """
-
-    name: str
-    run: Callable[[], Awaitable[None]]
-    stop: Callable[[], None]
-    grace_s: float = 0.0
 
 
 class Supervisor:

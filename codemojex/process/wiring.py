@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING
 
 import emq
 from codemojex.coach.worker import CoachWorker
+from codemojex.concurrency.part import Part
 from codemojex.config.settings import Settings
 from codemojex.game.deadlines import CatchUp
 from codemojex.monitoring.alerts.alerter import Alerter
@@ -32,7 +33,6 @@ from codemojex.play.rooms.games import Limits
 from codemojex.process.change_relay import ChangeRelay
 from codemojex.process.connections import Connections
 from codemojex.process.server_guard import ServerGuard
-from codemojex.process.supervisor import Part
 from codemojex.scoring.bursts import Bursts
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
@@ -158,22 +158,17 @@ class App:
         self.watched.worker = worker
         coach = CoachWorker(self.queue, self.settings.coach_queue, self.store, self.announce, self.clock)
         self.watched.coach = coach
-        return [
-            Part("scoring worker", worker.run, worker.stop),
-            Part("coach", coach.run, coach.stop),
-        ]
+        return [worker, coach]
 
     def heartbeat_part(self) -> Part:
         """Return the part that reports this process's roles to the console and `doctor`."""
-        writer = HeartbeatWriter(
+        return HeartbeatWriter(
             self.store, partial(readiness_by_role, self.watched), collect_secrets(self.settings)
         )
-        return Part("heartbeat", writer.run, writer.stop)
 
     def monitor_part(self, alerter: Alerter | None) -> Part:
         """Return the part that runs the checks and sends alerts. Call this after building the roles' parts."""
-        monitor = Monitor(self.watched, alerter)
-        return Part("monitor", monitor.run, monitor.stop)
+        return Monitor(self.watched, alerter)
 
     def shared_parts(self) -> list[Part]:
         """Build the parts that every process runs, such as the sweep, the clock and the embedded server's guard."""
@@ -196,16 +191,11 @@ class App:
             self.catch_up,
         )
         self.watched.sweeper = self.sweeper
-        parts = [
-            Part("sweep", self.sweeper.run, self.sweeper.stop),
-            Part("shards", self.guess_lanes.run, self.guess_lanes.stop),
-            Part("change relay", self.changes.run, self.changes.stop),
-        ]
+        parts: list[Part] = [self.sweeper, self.guess_lanes, self.changes]
         if self.notifier is None:
-            parts.append(Part("wake-ups", self._waker.run, self._waker.stop))
+            parts.append(self._waker)
         if isinstance(self.clock, SharedClock):
-            parts.append(Part("clock", self.clock.run, self.clock.stop))
+            parts.append(self.clock)
         if self._server is not None:
-            guard = ServerGuard(self._server)
-            parts.append(Part("server guard", guard.run, guard.stop))
+            parts.append(ServerGuard(self._server))
         return parts

@@ -28,7 +28,8 @@ from typing import Protocol
 import structlog
 
 import emq
-from codemojex.concurrency.retry import Retry, sleep_unless_stopped
+from codemojex.concurrency.part import Part
+from codemojex.concurrency.retry import Retry
 from codemojex.play.admission import enqueued as enqueued_queries
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.scoring.guess_lanes import in_queue
@@ -96,7 +97,7 @@ class _Buffer:
 _REFUSAL_WINDOW_S = 30.0
 
 
-class Bursts:
+class Bursts(Part):
     """Buffers admitted guesses and enqueues them in bursts.
 
     Args:
@@ -111,6 +112,7 @@ class Bursts:
         clock: Callable[[], datetime] = machine_time,
         shard_of: Callable[[GuessJob], int] = lambda _: 0,
     ) -> None:
+        super().__init__()
         self.counts = BurstCounts()
         self._jobs = jobs
         self._store = store
@@ -118,9 +120,7 @@ class Bursts:
         self._clock = clock
         self._shard_of = shard_of
         self._buffer = _Buffer()
-        self._wakeup = asyncio.Event()
         self._has_unmarked = asyncio.Event()
-        self._stop = asyncio.Event()
         self._failing_since: dict[int, float] = {}
         self._refused_at = float("-inf")
 
@@ -195,11 +195,6 @@ class Bursts:
         task = asyncio.create_task(work, name="bursts")
         task.add_done_callback(lambda _: self._wakeup.set())
         return task
-
-    def stop(self) -> None:
-        """Ask `run` to flush the buffered guesses and return. Guesses that cannot be flushed remain in the database."""
-        self._stop.set()
-        self._wakeup.set()
 
     def _append(self, items: Sequence[GuessJob]) -> None:
         for item in items:
@@ -350,4 +345,4 @@ class Bursts:
 
     async def _pause(self, seconds: float) -> None:
         """Wait, but return early if `stop` is called."""
-        await sleep_unless_stopped(self._stop, seconds)
+        await self._sleep(seconds)

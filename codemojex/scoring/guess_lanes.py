@@ -19,7 +19,7 @@ import structlog
 
 import emq
 from codemojex.concurrency.outages import OutageLog
-from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.concurrency.part import Part
 from codemojex.config.settings import Settings
 from codemojex.play.admission.guesses import GuessJob
 from emq.errors import MalformedArgument
@@ -37,7 +37,7 @@ _SHARD_EXPIRY_S = 600.0
 _CLUSTER_SLOTS = 16_384
 
 
-class GuessLanes:
+class GuessLanes(Part):
     """A queue, optionally sharded, with one lane per player.
 
     The game has one such queue for guesses, and another for players' requests to the coach.
@@ -52,11 +52,11 @@ class GuessLanes:
     """
 
     def __init__(self, conn: emq.Connector, queue: str, shards: int = 1) -> None:
+        super().__init__()
         self._conn = conn
         self._own_shards = [conn.queue(name) for name in shard_names(queue, shards)]
         self._lanes = [shard.lanes for shard in self._own_shards]
         self._registry_key = f"codemojex:{{{queue}}}:shards"
-        self._stop = asyncio.Event()
         self.queues: Sequence[emq.Queue] = self._own_shards
         self._change_events: WeakSet[asyncio.Event] = WeakSet()
 
@@ -197,11 +197,7 @@ class GuessLanes:
             with outages:
                 await self.register_shards()
                 await self.discover_shards()
-            await sleep_unless_stopped(self._stop, _POLL_INTERVAL_S)
-
-    def stop(self) -> None:
-        """Ask `run` to return."""
-        self._stop.set()
+            await self._sleep(_POLL_INTERVAL_S)
 
     async def _copy_pauses(self, queue: emq.Queue) -> None:
         """Make the paused lanes of ``queue`` match those of the first shard, pausing and resuming lanes as needed."""

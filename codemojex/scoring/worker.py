@@ -20,6 +20,7 @@ from sqlalchemy import Connection
 from structlog.contextvars import bound_contextvars
 
 import emq
+from codemojex.concurrency.part import Part
 from codemojex.concurrency.retry import Retry, should_log
 from codemojex.play.admission.guesses import is_guess_payload
 from codemojex.play.lifecycle import scores, settlement
@@ -59,14 +60,18 @@ class ScoreCounts:
     settled: int = 0
 
 
-class RestartableWorker:
+class RestartableWorker(Part):
     """Runs a queue worker, and replaces it with a new one if it fails, so that `run` can be called again.
 
     Args:
         make_worker: a function that creates a new worker.
+
+    Attributes:
+        worker: the current queue worker, which holds the counters.
     """
 
     def __init__(self, make_worker: Callable[[], emq.Worker]) -> None:
+        super().__init__()
         self._make_worker = make_worker
         self.worker = make_worker()
 
@@ -83,7 +88,7 @@ class RestartableWorker:
         self.worker.stop()
 
 
-class ScoreWorker:
+class ScoreWorker(Part):
     """Claims guesses in batches, round-robin across players, and scores them while extending their leases.
 
     The guesses may be spread over several queues, called shards. Each shard has its own batch in flight, so a backlog
@@ -109,6 +114,7 @@ class ScoreWorker:
         *,
         on_scored: Callable[[Sequence[str]], None] = lambda _: None,
     ) -> None:
+        super().__init__()
         self.counts = ScoreCounts()
         self.queue_wait, self.scoring = Histogram(), Histogram()
         self._lanes = lanes
@@ -119,8 +125,6 @@ class ScoreWorker:
         self._tz = tz
         self._make_worker = partial(emq.Worker, batch=self._score, options=options)
         self._workers: dict[str, emq.Worker] = {}
-        self._stop = asyncio.Event()
-        self._wakeup = asyncio.Event()
         lanes.signal_changes(self._wakeup)
 
     @property
@@ -144,8 +148,7 @@ class ScoreWorker:
 
     def stop(self) -> None:
         """Stop claiming guesses. `run` returns once the batches in flight are settled."""
-        self._stop.set()
-        self._wakeup.set()
+        super().stop()
         for worker in self._workers.values():
             worker.stop()
 

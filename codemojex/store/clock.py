@@ -12,7 +12,7 @@ from typing import Self
 import structlog
 from sqlalchemy import Connection, func, select
 
-from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.concurrency.part import Part
 from codemojex.store.deployment import set_written_at
 from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
@@ -50,7 +50,7 @@ def database_time(tx: Connection) -> datetime:
     return now.astimezone(UTC)
 
 
-class SharedClock:
+class SharedClock(Part):
     """The game clock. It follows the database server, so that a machine with a wrong clock cannot end games early.
 
     `SteadyTime` filters out jumps in the server's clock. Running processes record the game time in the database,
@@ -58,10 +58,10 @@ class SharedClock:
     """
 
     def __init__(self, store: Store) -> None:
+        super().__init__()
         self._store = store
         self._time: SteadyTime | None = None
         self._skew = timedelta(0)  # how far this machine is ahead of the database server
-        self._stop = asyncio.Event()
 
     @classmethod
     async def of(cls, store: Store) -> Self:
@@ -123,13 +123,7 @@ class SharedClock:
         while not self._stop.is_set():
             with contextlib.suppress(StoreError):
                 await self.sync()
-            await sleep_unless_stopped(
-                self._stop, _JUMP_SYNC_INTERVAL_S if self._has_unconfirmed_jump else _SYNC_INTERVAL_S
-            )
-
-    def stop(self) -> None:
-        """Make `run` return."""
-        self._stop.set()
+            await self._sleep(_JUMP_SYNC_INTERVAL_S if self._has_unconfirmed_jump else _SYNC_INTERVAL_S)
 
     @property
     def _has_unconfirmed_jump(self) -> bool:

@@ -12,7 +12,7 @@ import structlog
 from telegram import Bot
 
 from codemojex.concurrency.outages import OutageLog
-from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.concurrency.part import Part
 from codemojex.play.daily import contestants, renewals
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.store.engine import Store, StoreDown
@@ -28,7 +28,7 @@ _LOOKUP_PAUSE_S = 0.2
 _OUTAGE_PAUSE_S = 30.0
 
 
-class MembershipRenewer:
+class MembershipRenewer(Part):
     """Asks about each member who is due, at most five a second; see `play.daily.renewals`.
 
     Only a confirmed membership is renewed, and a confirmed departure ends it. Without an answer, the member is asked
@@ -42,13 +42,13 @@ class MembershipRenewer:
         announce: Callable[[Sequence[NoticeRef]], None],
         clock: Callable[[], datetime],
     ) -> None:
+        super().__init__()
         self._store = store
         self._bot = bot
         self._announce = announce
         self._clock = clock
         self._checked_until = datetime.min.replace(tzinfo=UTC)
         self._lock = asyncio.Lock()
-        self._stop = asyncio.Event()
 
     async def run(self) -> None:
         """Check the members who have become due, every ten minutes, until `stop` is called."""
@@ -61,11 +61,7 @@ class MembershipRenewer:
         while not self._stop.is_set():
             with outages:
                 await self.once()
-            await sleep_unless_stopped(self._stop, _INTERVAL_S)
-
-    def stop(self) -> None:
-        """Ask `run` to return after the current lookup."""
-        self._stop.set()
+            await self._sleep(_INTERVAL_S)
 
     async def once(self) -> None:
         """Check the members who have become due since the last complete pass."""
@@ -103,4 +99,4 @@ class MembershipRenewer:
             self._announce(
                 await self._store.transact(lambda tx: contestants.observe(tx, mint, now, presences))
             )
-        await sleep_unless_stopped(self._stop, _OUTAGE_PAUSE_S if answer.is_outage else _LOOKUP_PAUSE_S)
+        await self._sleep(_OUTAGE_PAUSE_S if answer.is_outage else _LOOKUP_PAUSE_S)

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable, Iterable
 from datetime import datetime, timedelta
 
 import structlog
 
-from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.concurrency.part import Part
 from codemojex.play.outbox import outage_notices
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
@@ -22,7 +21,7 @@ _POLL_INTERVAL_S = 1.0
 _BATCH_SIZE = 100
 
 
-class OutageNotifier:
+class OutageNotifier(Part):
     """Write outage notices while the queue is unavailable. It makes no queries while the queue is healthy.
 
     Args:
@@ -37,12 +36,12 @@ class OutageNotifier:
         wake: Callable[[Iterable[int]], None],
         clock: Callable[[], datetime] = machine_time,
     ) -> None:
+        super().__init__()
         self.notified = 0
         self._store = store
         self._is_troubled = is_troubled
         self._wake = wake
         self._clock = clock
-        self._stop = asyncio.Event()
 
     async def run(self) -> None:
         """Check for delayed guesses until `stop` is called."""
@@ -57,11 +56,7 @@ class OutageNotifier:
                         error=str(error),
                     )
             # If trouble begins just after this check, its first notice is not due before the next one.
-            await sleep_unless_stopped(self._stop, _POLL_INTERVAL_S if is_troubled else _NOTIFY_AFTER_S)
-
-    def stop(self) -> None:
-        """Ask `run` to return after the current check."""
-        self._stop.set()
+            await self._sleep(_POLL_INTERVAL_S if is_troubled else _NOTIFY_AFTER_S)
 
     async def once(self) -> None:
         """Notify one batch of the chats whose guesses the queue has not accepted in time."""

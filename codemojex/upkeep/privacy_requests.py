@@ -18,6 +18,7 @@ from typing import Any
 import structlog
 from sqlalchemy import Connection
 
+from codemojex.concurrency.part import Part
 from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.outbox import kinds, outbox
 from codemojex.play.outbox.outbox import NoticeRef
@@ -45,7 +46,7 @@ _MAX_ROWS_PER_FILE = 10_000
 _RETRY_FAILED_AFTER_S = 600.0
 
 
-class PrivacyWorker:
+class PrivacyWorker(Part):
     """Process privacy requests until stopped.
 
     Args:
@@ -64,23 +65,17 @@ class PrivacyWorker:
         clock: Callable[[], datetime] = machine_time,
         on_deletion: Callable[[Player], None] = lambda _: None,
     ) -> None:
+        super().__init__()
         self._store = store
         self._announce = announce
         self._mark = mark
         self._tz = tz
         self._clock = clock
         self._on_deletion = on_deletion
-        self._stop = asyncio.Event()
-        self._wakeup = asyncio.Event()
         self._failed_at: dict[tuple[int, str], float] = {}
 
     def wake(self) -> None:
         """Signal that a new request has been committed."""
-        self._wakeup.set()
-
-    def stop(self) -> None:
-        """Ask `run` to return after the current page."""
-        self._stop.set()
         self._wakeup.set()
 
     async def run(self) -> None:
@@ -186,7 +181,7 @@ class PrivacyWorker:
         """Await ``work``, then pause for a multiple of the time that it took."""
         started_at = time.monotonic()
         result = await work
-        await sleep_unless_stopped(self._stop, _PAUSE_FACTOR * (time.monotonic() - started_at))
+        await self._sleep(_PAUSE_FACTOR * (time.monotonic() - started_at))
         return result
 
 

@@ -7,7 +7,6 @@ repeated at growing intervals after each deletion, and after each start, in case
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import time
 
@@ -15,6 +14,7 @@ import structlog
 
 import emq
 from codemojex.concurrency.outages import OutageLog
+from codemojex.concurrency.part import Part
 from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store, StoreDown
@@ -27,7 +27,7 @@ _DELAY_FACTOR = 12
 _MAX_DELAY_S = 24 * 60 * 60.0
 
 
-class Scrubber:
+class Scrubber(Part):
     """Scrubs five seconds after a deletion, again after a minute, and finally once a day.
 
     Args:
@@ -35,6 +35,7 @@ class Scrubber:
     """
 
     def __init__(self, store: Store, lanes: GuessLanes, embedded_queue: emq.Connector | None) -> None:
+        super().__init__()
         self._store = store
         self._lanes = lanes
         self._embedded_queue = embedded_queue
@@ -42,8 +43,6 @@ class Scrubber:
         self._needs_rebuild = False
         self._delay_s = FIRST_DELAY_S
         self._due_at = time.monotonic() + FIRST_DELAY_S
-        self._wakeup = asyncio.Event()
-        self._is_stopped = False
 
     def note_deletion(self, player_id: int) -> None:
         """End a player's pause, and schedule the scrubs. Their deletion has just begun or ended."""
@@ -60,7 +59,7 @@ class Scrubber:
             log=log,
             errors=(StoreDown, emq.EmqError),
         )
-        while not self._is_stopped:
+        while not self._stop.is_set():
             self._wakeup.clear()
             with outages:
                 await self._end_pauses()
@@ -73,11 +72,6 @@ class Scrubber:
         if self._needs_rebuild:  # there may be no next start, least of all after a deletion in `play`
             with outages:
                 await self._scrub_database()
-
-    def stop(self) -> None:
-        """Make `run` return."""
-        self._is_stopped = True
-        self._wakeup.set()
 
     async def scrub(self) -> None:
         """Erase the confirmations that have been sent, and rewrite the files.

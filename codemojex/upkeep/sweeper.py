@@ -22,7 +22,7 @@ from sqlalchemy import Connection
 
 import emq
 from codemojex.concurrency.outages import OutageLog
-from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.concurrency.part import Part
 from codemojex.game.deadlines import CatchUp
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
@@ -87,7 +87,7 @@ class SweepCounts:
     notices_written: int = 0
 
 
-class Sweeper:
+class Sweeper(Part):
     """Runs the sweep until stopped.
 
     Args:
@@ -112,6 +112,7 @@ class Sweeper:
         opening: AutoStartConfig | None = None,
         catch_up: CatchUp | None = None,
     ) -> None:
+        super().__init__()
         self.counts = SweepCounts()
         self.last_good_at: float | None = None
         self._store = store
@@ -123,7 +124,6 @@ class Sweeper:
         self._auto_start = opening or AutoStartConfig()
         self._catch_up = catch_up
         self._retention = Retention(store, intervals.kept)
-        self._stop = asyncio.Event()
         self._sweep_lock = asyncio.Lock()
         self._dailies = DailyEndings(store, Pacer(store, self._stop), announce, intervals.tz, clock)
         self._has_daily_work = False
@@ -164,16 +164,12 @@ class Sweeper:
             with outages:
                 await self.once()
             if not self._has_daily_work:  # otherwise the last step has already used the interval
-                await sleep_unless_stopped(self._stop, self._intervals.every_s)
+                await self._sleep(self._intervals.every_s)
         # Restore unreadable notices once more before exiting. During a rollback to an older release, this may be the
         # last process that can render the notices that this release wrote.
         with contextlib.suppress(StoreDown, TimeoutError):
             async with asyncio.timeout(_SHUTDOWN_TIMEOUT_S):
                 await self._restore_unreadable(self._clock())
-
-    def stop(self) -> None:
-        """Ask `run` to return after the current step."""
-        self._stop.set()
 
     async def once(self) -> None:
         """Run each step that is due, after any sweep in progress has ended."""

@@ -12,10 +12,11 @@ from pathlib import Path
 import structlog
 
 import emq
+from codemojex.concurrency.part import Part
 from codemojex.config.settings import read_settings
 from codemojex.local.telegram import LocalTelegram
 from codemojex.process.run import Roles, open_parts
-from codemojex.process.supervisor import Part, Supervisor
+from codemojex.process.supervisor import Supervisor
 from codemojex.process.wiring import App, Overrides
 from codemojex.store import revision
 from emq.embedded.server import EmbeddedServer

@@ -70,7 +70,7 @@ class Site:
         overrides = Overrides(budgets=Budgets.loopback(), clock=self.clock)
         app, parts = await open_parts(stack, self.settings, roles, overrides)
         await app.sweeper.once()
-        supervisor = Supervisor([part for part in parts if part.name != "sweep"])
+        supervisor = Supervisor([part for part in parts if part.name != "Sweeper"])
         return Process(app, supervisor, asyncio.create_task(supervisor.run()), stack)
 
     async def start_bot(self) -> None:

@@ -102,7 +102,7 @@ class Stage:
             await until_none(self._missing_stream_check)
 
     async def _missing_stream_check(self) -> str | None:
-        return None if "event streams" in self._meter.components else "the idle stream was never checked"
+        return None if "Hub" in self._meter.components else "the idle stream was never checked"
 
     async def cycle(self, name: str, run: Callable[[], Awaitable[object]]) -> None:
         """Measure one round of a background task."""

@@ -19,6 +19,7 @@ import pytest
 from sqlalchemy import Connection
 
 from bench.population import CODE, Population, player_id_at, populate
+from codemojex.concurrency.part import Part
 from codemojex.local.miniapp_client import open_http
 from codemojex.miniapp.push import hub
 from codemojex.miniapp.routes import ROUTES
@@ -28,7 +29,7 @@ from codemojex.play import actions
 from codemojex.play.actions.action import Action
 from codemojex.play.people import access
 from codemojex.process.run import open_parts
-from codemojex.process.supervisor import Part, Supervisor
+from codemojex.process.supervisor import Supervisor
 from codemojex.store import postgres
 from codemojex.store.engine import open_store
 from codemojex.testing import waiting
@@ -49,7 +50,14 @@ _BANNED_IDS = [player_id_at(index) for index in range(90, 95)]
 _PLAYERS_PER_CATCH_UP_SWEEP = 20_000
 
 # The components that run no statement, at least while the queue server is available.
-_COMPONENTS_WITHOUT_QUERIES = {"answers", "change relay", "notice intake", "reassurance", "record", "shards"}
+_COMPONENTS_WITHOUT_QUERIES = {
+    "CallbackAnswers",
+    "ChangeRelay",
+    "GuessLanes",
+    "NoticeIntake",
+    "OutageNotifier",
+    "ProfileMonitor",
+}
 
 
 @dataclass(slots=True)
@@ -163,13 +171,15 @@ def _naming_components() -> Iterator[set[str]]:
 
     async def named_run(supervisor: Supervisor, part: Part) -> None:
         # The scenario runs the sweep's steps one by one. The first sweep also catches up after an upgrade.
-        if part.name != "sweep":
+        if part.name != "Sweeper":
             names.add(part.name)
             component.set(part.name)
         await run(supervisor, part)
 
     async def named_open(*args: Any) -> Any:
-        token = component.set("mini app")  # its request handlers inherit the context that opened its listener
+        token = component.set(
+            "MiniAppServer"
+        )  # its request handlers inherit the context that opened its listener
         try:
             app, parts = await open_parts(*args)
             return app, [*parts, app.heartbeat_part(), app.monitor_part(None)]

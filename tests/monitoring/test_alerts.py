@@ -176,7 +176,7 @@ ALERT_TRIGGERS: dict[str, Trigger] = {
     "LeasesLost": partial(_leases, lost=1),
     "LeasesUnanswered": partial(_leases, failed=100),
     "DatabaseSlow": _set("store.counts.waited_s", 10_000.0),
-    "PartFails": lambda scene: scene.patch.setitem(scene.parts.restarts, "notifier", 1),
+    "PartFails": lambda scene: scene.patch.setitem(scene.parts.restarts, "Notifier", 1),
     "StillPaused": _pause,
     "IndexesMissing": _drop_index,
     "MaintenanceOn": _maintenance,
@@ -313,7 +313,7 @@ async def test_every_alert_fires_on_its_failure_and_every_metric_can_be_nonzero(
         servers = Servers(codemojex_queue, f"alarms.{tmp_path.name}", url, tmp_path)
         async with running_game(Setup(miniapp=True, settings={"sweep_seconds": NEVER_S}), servers) as game:
             # No alert fires during normal play.
-            game.app.watched.restarts = {"notifier": 0}
+            game.app.watched.restarts = {"Notifier": 0}
             game.app.watched.checks, game.app.watched.findings = _target(), _findings()
             game.app.watched.bot.record.pending = 0  # the first check may not have finished yet
             await (await game.person("Bo")).open_app()

@@ -14,12 +14,11 @@ from structlog.testing import capture_logs
 from codemojex.local.telegram.rate_limits import MAX_HOLD_S
 from codemojex.outbound import claims
 from codemojex.outbound.failures import UNREACHABLE
-from codemojex.outbound.notifier import RESEND_DELAY_S
+from codemojex.outbound.notifier import RESEND_DELAY_S, Notifier
 from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.send import TokenRefused
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.people import players
-from codemojex.process.bot import NOTIFIER_GRACE_S
 from codemojex.process.run import _FORCED_EXIT_TIMEOUT_S
 from codemojex.store import postgres, schema
 from codemojex.upkeep.queries import sweep
@@ -173,7 +172,7 @@ async def test_a_server_error_delays_no_other_chat_while_a_send_is_held(harness:
 def test_timeouts_are_longer_than_telegrams_maximum_hold_on_a_send() -> None:
     options = NotifierOptions(tz="UTC")
     assert 2 * MAX_HOLD_S <= options.send_timeout_s <= options.claim_timeout_s - 5
-    assert MAX_HOLD_S < options.grace_s < NOTIFIER_GRACE_S < _FORCED_EXIT_TIMEOUT_S < 10
+    assert MAX_HOLD_S < options.grace_s < Notifier.grace_s < _FORCED_EXIT_TIMEOUT_S < 10
 
 
 async def test_unparsable_markup_is_resent_as_plain_text(harness: Harness) -> None:

@@ -3,47 +3,52 @@
 from __future__ import annotations
 
 import asyncio
+import importlib
 import os
 import signal
 
 import pytest
 from structlog.testing import capture_logs
 
+from codemojex.concurrency.part import Part
 from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.monitoring.metrics import PART_LABELS
 from codemojex.process import server_guard, supervisor
-from codemojex.process.supervisor import Part, Supervisor
+from codemojex.process.supervisor import Supervisor
+from codemojex.scoring.worker import RestartableWorker
 from emq import EmbeddedServer
 from emq.errors import NoServer
 from tests.support.waiting import until
 
 
-class FakePart:
+class FakePart(Part):
     """A fake part that fails ``failures`` times, then runs until it is stopped and records its shutdown."""
 
     def __init__(
         self, name: str, events: list[str], *, failures: int = 0, error: Exception | None = None
     ) -> None:
-        self.name = name
+        super().__init__()
+        self._name = name
         self.said = events
         self.failures = failures
         self.error = error or RuntimeError(name)
         self.started = asyncio.Event()
-        self.stop_requested = asyncio.Event()
+
+    @property
+    def name(self) -> str:
+        return self._name
 
     async def run(self) -> None:
         if self.failures:
             self.failures -= 1
             raise self.error
         self.started.set()
-        await self.stop_requested.wait()
+        await self._stop.wait()
         self.said.append(f"{self.name} ended")
 
     def stop(self) -> None:
         self.said.append(f"{self.name} asked to stop")
-        self.stop_requested.set()
-
-    def part(self) -> Part:
-        return Part(self.name, self.run, self.stop)
+        super().stop()
 
 
 @pytest.fixture(autouse=True)
@@ -54,7 +59,7 @@ def _shorten_delays(monkeypatch: pytest.MonkeyPatch) -> None:
 async def test_failed_part_is_restarted_without_affecting_the_others():
     events: list[str] = []
     flaky, healthy = FakePart("flaky", events, failures=3), FakePart("healthy", events)
-    supervisor = Supervisor([flaky.part(), healthy.part()])
+    supervisor = Supervisor([flaky, healthy])
 
     with capture_logs() as logged:
         running = asyncio.create_task(supervisor.run())
@@ -72,7 +77,7 @@ async def test_failed_part_is_restarted_without_affecting_the_others():
 async def test_parts_are_stopped_one_at_a_time_in_order():
     events: list[str] = []
     parts = [FakePart(name, events) for name in ("intake", "bursts", "notifier")]
-    supervisor = Supervisor([fake.part() for fake in parts])
+    supervisor = Supervisor(parts)
     running = asyncio.create_task(supervisor.run())
     for fake in parts:
         await fake.started.wait()
@@ -89,7 +94,7 @@ async def test_fatal_error_stops_the_other_parts_cleanly_and_is_raised():
     events: list[str] = []
     doomed = FakePart("doomed", events, failures=1, error=PermissionError("token refused"))
     healthy = FakePart("healthy", events)
-    supervisor = Supervisor([doomed.part(), healthy.part()], fatal=(PermissionError,))
+    supervisor = Supervisor([doomed, healthy], fatal=(PermissionError,))
 
     with pytest.raises(PermissionError, match="token refused"):
         await supervisor.run()
@@ -101,7 +106,7 @@ async def test_part_that_does_not_stop_is_cancelled_after_the_grace_period():
     events: list[str] = []
     stubborn, healthy = FakePart("stubborn", events), FakePart("healthy", events)
     stubborn.stop = lambda: None
-    supervisor = Supervisor([stubborn.part(), healthy.part()], grace_s=0.2)
+    supervisor = Supervisor([stubborn, healthy], grace_s=0.2)
     running = asyncio.create_task(supervisor.run())
     await stubborn.started.wait()
 
@@ -109,6 +114,14 @@ async def test_part_that_does_not_stop_is_cancelled_after_the_grace_period():
     await asyncio.wait_for(running, 60)
 
     assert events == ["healthy asked to stop", "healthy ended"]
+
+
+def test_restarts_of_every_part_keep_their_metric_label():
+    for module in ("run", "bot", "miniapp"):
+        importlib.import_module(f"codemojex.process.{module}")
+    classes = [*Part.__subclasses__(), *RestartableWorker.__subclasses__()]
+
+    assert PART_LABELS.keys() <= {each.__name__ for each in classes}
 
 
 async def test_server_guard_retries_until_the_queue_server_starts(monkeypatch):

@@ -10,7 +10,7 @@ from datetime import datetime
 from functools import partial
 
 from codemojex.concurrency.batcher import Batcher
-from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.concurrency.part import Part
 from codemojex.game.refusals import GameRefused
 from codemojex.miniapp.errors import ApiError
 from codemojex.miniapp.push import reads
@@ -37,7 +37,7 @@ _SQLITE_SNAPSHOT_BATCH_SIZE, _POSTGRES_SNAPSHOT_BATCH_SIZE = 50, 200
 _OUTLINE_BATCH_SIZE = 200
 
 
-class Hub:
+class Hub(Part):
     """Tracks this process's open event streams, and wakes them when their game or room changes.
 
     Args:
@@ -45,6 +45,7 @@ class Hub:
     """
 
     def __init__(self, runner: Runner, stats: MiniAppStats, capacity: int) -> None:
+        super().__init__()
         self.capacity = capacity
         self._runner = runner
         self._stats = stats
@@ -54,8 +55,6 @@ class Hub:
         batch_size = _SQLITE_SNAPSHOT_BATCH_SIZE if is_sqlite else _POSTGRES_SNAPSHOT_BATCH_SIZE
         self._urgent_reads = Batcher(self._read_snapshots, batch_size, _is_outage, _BATCH_INTERVAL_S)
         self._background_reads = Batcher(self._read_snapshots, batch_size, _is_outage, _BATCH_INTERVAL_S)
-        self._stop = asyncio.Event()
-        self._wakeup = asyncio.Event()
 
     @property
     def waited_s(self) -> float:
@@ -133,15 +132,14 @@ class Hub:
         while not self._stop.is_set():
             with contextlib.suppress(StoreDown):  # API requests and the sweep already log the outage
                 await self._poll()
-            await sleep_unless_stopped(self._stop, _TICK_INTERVAL_S)
+            await self._sleep(_TICK_INTERVAL_S)
             if not self._streams and not self._stop.is_set():
                 self._wakeup.clear()
                 await self._wakeup.wait()
 
     def stop(self) -> None:
         """End every stream, refuse new ones, and make `run` return."""
-        self._stop.set()
-        self._wakeup.set()
+        super().stop()
         for stream in self._streams:
             stream.close()
 

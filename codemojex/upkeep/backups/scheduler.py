@@ -13,7 +13,7 @@ from typing import TypeVar
 
 import structlog
 
-from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.concurrency.part import Part
 from codemojex.config.settings import Settings
 from codemojex.store.clock import uptime_s
 from codemojex.store.errors import StoreError
@@ -40,7 +40,7 @@ _TAKEOVER_DELAY = timedelta(hours=1)
 _MIN_SPACING_S = INTERVAL.total_seconds() / 2
 
 
-class BackupScheduler:
+class BackupScheduler(Part):
     """Takes a backup when the last one is a day old, then deletes those beyond BACKUPS_KEPT.
 
     After a move to another database, it takes a backup at once. That backup is the evidence on which the abandoned
@@ -65,6 +65,7 @@ class BackupScheduler:
         on_damage: Callable[[], Awaitable[object]] | None = None,
         on_check: Callable[[], None] = lambda: None,
     ) -> None:
+        super().__init__()
         self._settings = settings
         self._folder = folder
         self._database_file = database_file
@@ -75,7 +76,6 @@ class BackupScheduler:
         self._on_damage = on_damage
         self._on_check = on_check
         self._succeeded_at_s = -_MIN_SPACING_S
-        self._stop = asyncio.Event()
 
     async def run(self) -> None:
         """Take backups until `stop`, which abandons a running one."""
@@ -84,15 +84,11 @@ class BackupScheduler:
             await self._stop.wait()
             checking.cancel()
 
-    def stop(self) -> None:
-        """Make `run` return."""
-        self._stop.set()
-
     async def _check_regularly(self) -> None:
         await self.check(only_prepare=True)  # so that an unusable folder is reported at once
         wait_s = STARTUP_DELAY_S
         while not self._stop.is_set():
-            await sleep_unless_stopped(self._stop, wait_s)
+            await self._sleep(wait_s)
             wait_s = (await self.check()).total_seconds()
 
     async def check(self, *, only_prepare: bool = False) -> timedelta:

@@ -11,7 +11,7 @@ from functools import partial
 import structlog
 from sqlalchemy import Connection
 
-from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.concurrency.part import Part
 from codemojex.store import monitor_state
 from codemojex.store.engine import Store, StoreDown
 from codemojex.upkeep import child
@@ -25,7 +25,7 @@ _INTERVAL = timedelta(days=1)
 _RETRY_DELAY = timedelta(hours=1)  # after a check that failed or was interrupted
 
 
-class DailyCheck:
+class DailyCheck(Part):
     """Inspects the database once a day. It does not depend on the backups, which may be off or failing.
 
     Args:
@@ -35,10 +35,10 @@ class DailyCheck:
     def __init__(
         self, store: Store, inspect: Callable[[], Awaitable[None]], clock: Callable[[], datetime]
     ) -> None:
+        super().__init__()
         self._inspect = inspect
         self._store = store
         self._clock = clock
-        self._stop = asyncio.Event()
 
     async def run(self) -> None:
         """Check the data every day until `stop`, which abandons a running check."""
@@ -47,16 +47,12 @@ class DailyCheck:
             await self._stop.wait()
             checking.cancel()
 
-    def stop(self) -> None:
-        """Make `run` return."""
-        self._stop.set()
-
     async def _check_regularly(self) -> None:
-        await sleep_unless_stopped(self._stop, STARTUP_DELAY_S)
+        await self._sleep(STARTUP_DELAY_S)
         while not self._stop.is_set():
             with contextlib.suppress(StoreDown):  # the monitor reports an outage
                 await self.check_if_due()
-            await sleep_unless_stopped(self._stop, _POLL_INTERVAL_S)
+            await self._sleep(_POLL_INTERVAL_S)
 
     async def check_if_due(self) -> None:
         """Run the check, unless it is not due or another bot has started it.

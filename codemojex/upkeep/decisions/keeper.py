@@ -8,6 +8,7 @@ from datetime import datetime
 
 import structlog
 
+from codemojex.concurrency.part import Part
 from codemojex.config.settings import Settings
 from codemojex.play.people.decisions import Decision
 from codemojex.store.engine import Store, StoreDown
@@ -19,7 +20,7 @@ _STARTUP_FILE_TIMEOUT_S = 5.0
 _MERGE_INTERVAL_S = 300.0  # with backups off; otherwise each of the scheduler's checks calls `wake`
 
 
-class DecisionKeeper:
+class DecisionKeeper(Part):
     """Adds each new decision to the file, and regularly merges them all.
 
     It has its own task, so that no deletion waits for a disk.
@@ -29,6 +30,7 @@ class DecisionKeeper:
     """
 
     def __init__(self, store: Store, settings: Settings, bot_id: int, clock: Callable[[], datetime]) -> None:
+        super().__init__()
         self.problem: str | None = None
         self._store = store
         self._settings = settings
@@ -36,8 +38,6 @@ class DecisionKeeper:
         self._clock = clock
         self._unsaved: set[Decision] = set()
         self._is_merge_due = False
-        self._wakeup = asyncio.Event()
-        self._stop = asyncio.Event()
 
     async def prepare(self) -> None:
         """Merge once before the bot serves anyone, because its database may have been set back."""
@@ -54,7 +54,7 @@ class DecisionKeeper:
         self._wakeup.set()
 
     async def run(self) -> None:
-        """Serve each `note` and `wake`, until `stop`."""
+        """Serve each `note` and `wake`, until `stop`. The next start completes a merge that this interrupts."""
         async with asyncio.TaskGroup() as tasks:
             running = [tasks.create_task(self._save_when_woken())]
             if self._settings.backup_folder is None:
@@ -62,10 +62,6 @@ class DecisionKeeper:
             await self._stop.wait()
             for task in running:
                 task.cancel()
-
-    def stop(self) -> None:
-        """Make `run` return. The next start completes a merge that this interrupts."""
-        self._stop.set()
 
     async def _wake_regularly(self) -> None:
         while True:
