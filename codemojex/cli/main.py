@@ -297,8 +297,10 @@ def _run(*, upgrade: bool = False, set_up: bool = False, **roles: bool) -> None:
     from codemojex.process.alerts import load_with_alerts
     from codemojex.process.right_database import has_backup_catalog
     from codemojex.process.run import Roles, run
+    from emq.scripts import read_all
     from emq.support.output import outlive_terminal
 
+    read_all()  # an upgrade may replace the Lua files while this process runs
     outlive_terminal()  # otherwise Python exits with 120, because it cannot flush the last log lines
     try:
         settings = load_settings()

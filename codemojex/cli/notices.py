@@ -67,7 +67,7 @@ def retry(
 ) -> None:
     """Queue dropped messages again. Delivered messages are not repeated."""
     from codemojex.upkeep.queries import sweep
-    from emq.ids import is_valid
+    from emq import is_valid
     from emq.monitoring.display import format_count
 
     ids = [word for word in which if is_valid(word)]

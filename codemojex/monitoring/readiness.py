@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any
 
 from codemojex.monitoring.parts import Parts
 from codemojex.store.heartbeats import Role
+from emq import WorkerStats
 from emq.monitoring.display import format_age, format_count
-from emq.monitoring.stats import WorkerStats
 
 if TYPE_CHECKING:
     from codemojex.bot.polling import Poller

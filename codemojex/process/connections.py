@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     from telegram import Bot
     from telegram.request import BaseRequest
 
-    from emq.embedded.server import EmbeddedServer
+    from emq import EmbeddedServer
 
 # How long the queue answers `duplicate` for a scored guess. A burst is resent within seconds, or after a failover.
 # After a longer outage the job runs again, and finds that the guess has a score. Each remembered id takes 130 to 175
@@ -212,7 +212,7 @@ def queue_address(settings: Settings) -> Iterator[str]:
 
 
 async def _start_embedded(settings: Settings) -> EmbeddedServer:
-    from emq.embedded.server import EmbeddedServer  # needed only without REDIS_URL
+    from emq import EmbeddedServer  # needed only without REDIS_URL
 
     # The database is the source of truth: if the queue starts empty, the sweep enqueues the missing jobs again.
     # At its default `hz`, the server's timer would account for a third of an idle bot's CPU time.

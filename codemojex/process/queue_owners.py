@@ -13,7 +13,7 @@ import emq
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.process.claimant import Claimant
 from codemojex.scoring.guess_lanes import shard_names
-from emq.keys import Keyspace
+from emq import Keyspace
 
 # Claims a queue that has no owner, or that was claimed later than `since`. Returns the owner, the time of the owner's
 # claim, and whether this call wrote the record.

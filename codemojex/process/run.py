@@ -29,7 +29,6 @@ from codemojex.process.wiring import App, Overrides
 from codemojex.store import revision
 from codemojex.store.clock import SharedClock
 from codemojex.store.heartbeats import Role
-from emq import scripts
 from emq.support.signals import hangup_would_kill, wait_for_echo
 
 log = structlog.get_logger(__name__)
@@ -123,7 +122,6 @@ async def _run_once(
         fatal_errors += FATAL_ERRORS
     if alerter is not None:
         await prepare_to_send(settings)
-    scripts.read_all()
     # SQLite's driver runs in threads, which must not wait the default 5 ms for a busy event loop to release the GIL.
     sys.setswitchinterval(_SWITCH_INTERVAL_S)
     if not overrides.simulated:

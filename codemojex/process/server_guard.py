@@ -10,10 +10,10 @@ import structlog
 from codemojex.concurrency.outages import OutageLog
 from codemojex.concurrency.part import Part
 from codemojex.concurrency.retry import Retry
-from emq.errors import NoServer
+from emq import NoServer
 
 if TYPE_CHECKING:
-    from emq.embedded.server import EmbeddedServer
+    from emq import EmbeddedServer
 
 log = structlog.get_logger(__name__)
 

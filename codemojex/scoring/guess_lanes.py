@@ -22,10 +22,7 @@ from codemojex.concurrency.outages import OutageLog
 from codemojex.concurrency.part import Part
 from codemojex.config.settings import Settings
 from codemojex.play.admission.guesses import GuessJob
-from emq.errors import MalformedArgument
-from emq.ids import group_number
-from emq.keys import Keyspace, slot
-from emq.queue.repair import restore_lanes
+from emq import Keyspace, MalformedArgument, group_number, slot
 
 log = structlog.get_logger(__name__)
 
@@ -98,13 +95,13 @@ class GuessLanes(Part):
         """Return the lanes of these guesses to the ring if they are missing from it, and return their number.
 
         The ring lists the lanes to serve. If the server loses it, as to eviction, the jobs still exist, so enqueueing
-        them again would only return `duplicate`. Pass the oldest guesses first; see `restore_lanes`.
+        them again would only return `duplicate`. Pass the oldest guesses first; see `emq.Lanes.restore_to_ring`.
 
         Raises:
             EmqError: the queue is unavailable or refused the call.
         """
-        groups = list(dict.fromkeys(lane_or_none(_PLAYER_NAMESPACE, job.player_id) for job in jobs))
-        return sum([await restore_lanes(self._conn, Keyspace(queue.name), groups) for queue in self.queues])
+        groups = dict.fromkeys(filter(None, (lane_or_none(_PLAYER_NAMESPACE, job.player_id) for job in jobs)))
+        return sum([await queue.lanes.restore_to_ring(groups) for queue in self.queues])
 
     async def pause(self, player_id: int) -> bool:
         """Stop scoring a player's guesses until `resume`, and return False if the player was already paused.

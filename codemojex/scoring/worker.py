@@ -31,8 +31,7 @@ from codemojex.store.engine import Store, StoreDown, StoreLocked
 from codemojex.store.statements import chunks
 from codemojex.telemetry.histogram import Histogram
 from codemojex.telemetry.logs import id_fields, is_tracing
-from emq import mint
-from emq.monitoring.stats import WorkerStats
+from emq import WorkerStats, mint
 
 log = structlog.get_logger(__name__)
 

@@ -10,8 +10,8 @@ from sqlalchemy.exc import ArgumentError
 
 from codemojex.config.settings import BadSettings
 from codemojex.local.access import is_loopback
+from emq import MalformedUrl
 from emq.connection.urls import Endpoint, parse_url
-from emq.errors import MalformedUrl
 
 MAX_NUMBER = 10**9
 MAX_PLAYERS = 1_000_000

@@ -15,7 +15,7 @@ import structlog
 
 from codemojex.config.settings import BadSettings, LogFormat, Settings
 from codemojex.telemetry.redaction import Redactor, collect_secrets
-from emq.monitoring.display import printable
+from emq.support.escaping import printable
 
 # Loggers whose routine messages are suppressed. The HTTP libraries log request URLs, and a Bot API URL contains the
 # token. Alembic logs routine progress at INFO.

@@ -22,8 +22,7 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store
 from codemojex.store.statements import chunks
 from codemojex.upkeep.queries.sweep import scored_by_id
-from emq.queue.dead_letters import DeadLetters
-from emq.queue.views import State
+from emq import DeadLetters, State
 
 _PAGE_SIZE = 500
 _MAX_AGE_MS = GRACE_PERIOD // timedelta(milliseconds=1)

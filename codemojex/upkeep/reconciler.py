@@ -22,8 +22,7 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store
 from codemojex.upkeep.queries import sweep
 from codemojex.upkeep.queue_audit import scan_dead_letters
-from emq.errors import Locked
-from emq.queue.views import State
+from emq import Locked, State
 
 log = structlog.get_logger(__name__)
 

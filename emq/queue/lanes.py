@@ -22,6 +22,7 @@ from .lane_index import LaneIndex
 from .lane_names import Lane, lane_id, resolve
 from .priorities import DJANGO_RANKS
 from .recount import recount
+from .repair import restore_lanes
 from .tokens import about
 from .validation import (
     encode_payloads,
@@ -542,6 +543,18 @@ class Lanes(QueueBase):
         Source: lua/flow_sweep.lua
         """
         return await recount(self._conn, self._keys, apply=apply)
+
+    async def restore_to_ring(self, groups: Iterable[Lane]) -> int:
+        """Return these lanes to the ring if they have jobs but are missing from it, and return their number.
+
+        Unlike `recount`, this makes one script call and scans no keys. In a long ring, the script checks only the first
+        few lanes, so pass the most urgent ones first.
+
+        Source: lua/recount.lua
+        """
+        if isinstance(groups, str):
+            raise MalformedArgument(f"groups must be a list of lanes, not {groups!r:.60}")
+        return await restore_lanes(self._conn, self._keys, [lane_id(group) for group in groups])
 
     async def depth(self, group: Lane) -> int:
         """Return the number of jobs waiting in a lane."""

@@ -18,9 +18,9 @@ from codemojex.monitoring.console.parts import (
 from codemojex.monitoring.queries import reports
 from codemojex.monitoring.queries.reports import GuessTimes, Step
 from codemojex.store.engine import Store
+from emq import is_valid
 from emq.console.markup import Content, Html, ago, join, table, tag
 from emq.console.routing import Answer, Page, Request
-from emq.ids import is_valid
 from emq.monitoring.display import format_age
 from emq.queue.search import extract_job_id
 

@@ -79,6 +79,17 @@ async def test_admin_methods_include_lanes_missing_from_the_ring(
     assert await jobs.admin.drain(lanes=True) == 5
 
 
+async def test_restore_to_ring_returns_only_the_given_lanes(lanes: emq.Lanes, make: Maker) -> None:
+    for group in (A, B):
+        await fill(lanes, group, 1)
+    await remove_from_ring(make, "deleted")
+
+    assert [await lanes.restore_to_ring(groups) for groups in ([], [A, C], [A])] == [0, 1, 0]
+    assert await make.ring() == [A]
+    with pytest.raises(emq.MalformedArgument):
+        await lanes.restore_to_ring(B)
+
+
 async def test_recount_repairs_the_ring_and_in_flight_counts(lanes: emq.Lanes, make: Maker) -> None:
     for group in (A, B, C):
         await fill(lanes, group, 3)
