@@ -665,6 +665,9 @@ updates = Table(
     Index(None, "seen_at"),
 )
 
+# Updates that were set aside. Most have failed, and `error` then holds the exception. If `error` is exactly
+# `updates.HELD_MARKER`, the update is only held, during maintenance or while its player's row is locked, and the bot
+# will still process it. That fact has no column of its own, because release 0.12.0 reads it from `error`.
 poison = Table(
     "poison",
     metadata,
@@ -709,8 +712,10 @@ heartbeats = Table(
     Column("seen_at", UtcDateTime, nullable=False),
 )
 
-# Small values that the checks and alerts of all processes share; see store/monitor_state.py. This table also holds
-# the records of deletions and bans; see play/people/decisions.py and play/rooms/known_secrets.py.
+# Small values that the checks and alerts of all processes share; see store/monitor_state.py. Two other kinds of record
+# stay in this table, because release 0.12.0 reads them here. Give a new fact a column or a table of its own instead.
+# - "decision DIGEST": `value` is one line that records a deletion, a ban or an unban; see play/people/decisions.py.
+# - "known DIGEST": a forgotten player has seen a challenge's secret; see play/rooms/known_secrets.py.
 monitor_state = Table(
     "monitor_state",
     metadata,
