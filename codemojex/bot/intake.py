@@ -84,9 +84,7 @@ class Intake(Part):
         self._clock = runner.rules.clock
         self._router = Router(bot)
         self._admins = Admins(bot, lambda ids: store.read(partial(preferences.admin_only_group_ids, ids=ids)))
-        self._uses_savepoints = (
-            True  # whether the next batch uses savepoints and checks for duplicates; see `Batch`
-        )
+        self._uses_savepoints = True  # for the next batch; see `Batch`
         self._held_player_ids: frozenset[int] | None = None  # people whose updates are held; None if unknown
         self._gate = Gate()
         self._is_gate_stale = False
@@ -158,9 +156,7 @@ class Intake(Part):
             log.warning("maintenance mode is on; holding incoming updates", event_key="maintenance.on")
         elif previous_closed_at and not self._gate.closed_at:
             log.info("maintenance mode is off; processing held updates", event_key="maintenance.off")
-            self._held_player_ids = (
-                None  # unknown until the held updates are read, which may take several tries
-            )
+            self._held_player_ids = None  # unknown until they are read, which may take several tries
         if self._gate.closed_at is None and self._held_player_ids != frozenset():
             await self._process_held()
         self.is_open = self._gate.closed_at is None

@@ -39,8 +39,8 @@ def record_sightings(session: Session, batch: Sequence[RawUpdate]) -> None:
     presences = {(user_id, chat_id): presence for user_id, chat_id, presence, _ in observed}
     session.effects.notices += contestants.observe(tx, rules.mint, now, presences)
     if rules.app_url is not None:  # only the Mini App needs to know about people who are not in a contest
-        marked = [Sighting(rules.mark(each[0]), *each[1:]) for each in observed]
-        sightings.record(tx, marked, instances, now)
+        hashed = [Sighting(rules.hash_id(each[0]), *each[1:]) for each in observed]
+        sightings.record(tx, hashed, instances, now)
 
 
 def _users(raw: RawUpdate) -> Iterator[tuple[object, Presence]]:

@@ -112,18 +112,18 @@ def export(
     as_json: Annotated[bool, typer.Option("--json", help="Print the JSON on one line.")] = False,
 ) -> None:
     """Print a player's stored data as JSON, as `/privacy export` does."""
-    from codemojex.play.people.pseudonyms import mark_of
+    from codemojex.play.people.pseudonyms import hash_id
     from codemojex.play.privacy import export as stored
 
     player = player_id(name)
     settings = read_admin_settings()
-    mark = mark_of(player, settings.token().encode()) if settings.telegram_token else ""
+    id_hash = hash_id(player, settings.token().encode()) if settings.telegram_token else ""
 
     def collect(tx: Connection, _: datetime) -> dict[str, list[object]]:
         data: dict[str, list[object]] = {}
         cursor = None
         while True:
-            page = stored.export(tx, player, cursor, mark=mark)
+            page = stored.export(tx, player, cursor, id_hash=id_hash)
             for subject, rows in page.rows.items():
                 data.setdefault(subject, []).extend(map(json.loads, rows))
             if (cursor := page.after) is None:
@@ -165,12 +165,12 @@ def ban(name: Name, as_json: Json = False) -> None:
     """Ban a player and hide them from leaderboards. They are notified once."""
     from codemojex.cli.decisions import save_now
     from codemojex.play.people import access, decisions, players
-    from codemojex.play.people.pseudonyms import mark_of
+    from codemojex.play.people.pseudonyms import hash_id
 
     player = player_id(name)
-    mark = mark_of(player, read_admin_settings().token().encode())
+    id_hash = hash_id(player, read_admin_settings().token().encode())
     is_new_ban, is_known_player = transact(
-        lambda tx, now: (access.ban(tx, player, mark, now), players.is_known(tx, player))
+        lambda tx, now: (access.ban(tx, player, id_hash, now), players.is_known(tx, player))
     )
     save_now(read(lambda tx, _: decisions.load_bans(tx, player)))
     message = f"Banned player {player}." if is_new_ban else f"Player {player} is already banned."
@@ -188,11 +188,11 @@ def unban(name: Name, as_json: Json = False) -> None:
     """Lift a ban and restore the player to leaderboards."""
     from codemojex.cli.decisions import save_now
     from codemojex.play.people import access, decisions
-    from codemojex.play.people.pseudonyms import mark_of
+    from codemojex.play.people.pseudonyms import hash_id
 
     player = player_id(name)
-    mark = mark_of(player, read_admin_settings().token().encode())
-    if not transact(lambda tx, _: access.unban(tx, player, mark)):
+    id_hash = hash_id(player, read_admin_settings().token().encode())
+    if not transact(lambda tx, _: access.unban(tx, player, id_hash)):
         raise CommandError(f"Player {player} is not banned.")
     save_now(read(lambda tx, _: decisions.load_bans(tx, player)))
     show_result(as_json, f"Unbanned player {player}.", player=player, banned=False, changed=True)

@@ -24,8 +24,8 @@ from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard, keyboard
 from codemojex.game.pins import Slots, no_pins
 from codemojex.game.refusals import DayOver
 from codemojex.local import saved_games
-from codemojex.local.play_isolation import isolation_overrides
 from codemojex.local.play_options import GameSetup, PlayOptions, read_options
+from codemojex.local.play_servers import server_overrides
 from codemojex.local.telegram import Event, LocalTelegram, Options, Person
 from codemojex.local.terminal import ChatContext, Key, assign_letters, chat
 from codemojex.local.waiting_game import WaitingGame
@@ -151,7 +151,7 @@ async def play_locally(options: PlayOptions) -> int:
         CommandError, and anything that `codemojex.process.run.run` raises.
     """
     setup = read_options(options)
-    isolation = await isolation_overrides(read_settings(_env_file=None, webhook_url=None))
+    isolation = await server_overrides(read_settings(_env_file=None, webhook_url=None))
     with (
         _home_folder(options.ephemeral) as home,
         saved_games.lock_folder(home),

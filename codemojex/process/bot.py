@@ -166,7 +166,7 @@ def _bot_parts(
     outage_notifier = OutageNotifier(app.store, app.bursts.is_troubled, wake_chats, app.clock)
     rules = _build_rules(app)
     privacy_worker = PrivacyWorker(
-        app.store, app.announce, rules.mark, settings.daily_tz, app.clock, on_deletion
+        app.store, app.announce, rules.hash_id, settings.daily_tz, app.clock, on_deletion
     )
     coach_requests = CoachRequests(GuessLanes(app.queue, settings.coach_queue), app.store)
 

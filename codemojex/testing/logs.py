@@ -27,8 +27,8 @@ class Log:
 
     def at_least(self, *levels: str) -> list[str]:
         """Return the lines with any of these levels, like ``error``."""
-        marks = [mark for level in levels for mark in (f"[{level} ", f'"level": "{level}"')]
-        return [line for line in self.lines if any(mark in line for mark in marks)]
+        tags = [tag for level in levels for tag in (f"[{level} ", f'"level": "{level}"')]
+        return [line for line in self.lines if any(tag in line for tag in tags)]
 
 
 @contextlib.contextmanager

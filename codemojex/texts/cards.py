@@ -20,7 +20,7 @@ from codemojex.play.views.cards import CardView
 from codemojex.texts import boards, options, scores, symbols
 from codemojex.texts.card_keys import keys
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
-from codemojex.texts.marks import describe_marks, format_counts, mark_row
+from codemojex.texts.marks import describe_marks, format_counts, point_at_row
 from codemojex.texts.markup import (
     Html,
     collapsed_quote,
@@ -94,7 +94,7 @@ def _player_card(language: Language, view: CardView, now: datetime) -> Html:
         header.append(_fingerprint(language, game))
     guesses = [render_guess_line(language, guess, game) for guess in view.guesses]
     if (contradiction := view.contradiction) is not None:
-        guesses[contradiction.row] = mark_row(language, guesses[contradiction.row], contradiction.row)
+        guesses[contradiction.row] = point_at_row(language, guesses[contradiction.row], contradiction.row)
     del guesses[:-MAX_FEED_LINES]
     middle_lines = (
         _rules(language, view, now) if before_first_guess else [*guesses, *_explanation(language, view)]

@@ -8,7 +8,7 @@ from typing import Any
 
 from codemojex.game.modes import Mode
 from codemojex.play.daily.daily import level_of
-from codemojex.play.daily.streaks import CALENDAR_WEEKS, Mark
+from codemojex.play.daily.streaks import CALENDAR_WEEKS, DayState
 from codemojex.play.friends.news import News, news_of
 from codemojex.play.outbox import payloads
 from codemojex.texts import contests, friends, scores
@@ -19,7 +19,13 @@ from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 from codemojex.texts.steps import today_button
 
-_SQUARES = {Mark.DONE: "✅", Mark.LOST: "❌", Mark.MISSED: "⬜", Mark.FROZEN: "🧊", Mark.OPEN: "🔲"}
+_SQUARES = {
+    DayState.DONE: "✅",
+    DayState.LOST: "❌",
+    DayState.MISSED: "⬜",
+    DayState.FROZEN: "🧊",
+    DayState.OPEN: "🔲",
+}
 # A future day, or one before the player's first. A narrower symbol would misalign the columns.
 _BLANK_DAY = "⬜"
 _MIN_CALENDAR_DAYS = 3  # a shorter calendar says no more than the streak does
@@ -154,11 +160,11 @@ def render_calendar(calendar: str, today: date, first_weekday: int) -> list[Html
     """Render the calendar as squares, one row per week. The last row is the current week, including future days.
 
     Args:
-        calendar: a `Mark` for each day, ending with ``today``.
+        calendar: a `DayState` for each day, ending with ``today``.
         first_weekday: the first day of the week; Monday is 0.
     """
     days_ahead = 6 - (today.weekday() - first_weekday) % 7
-    squares = [_SQUARES[Mark(mark)] for mark in calendar[-(7 * CALENDAR_WEEKS - days_ahead) :]] + [
+    squares = [_SQUARES[DayState(state)] for state in calendar[-(7 * CALENDAR_WEEKS - days_ahead) :]] + [
         _BLANK_DAY
     ] * days_ahead
     squares = [_BLANK_DAY] * (-len(squares) % 7) + squares

@@ -14,8 +14,8 @@ EXACT = "🟢"
 MISPLACED = "🔶"
 ABSENT = "⚪"
 CONTRADICTION = "🔎"  # on both the contradicted row and the line that explains it
-ROW_MARK_PATTERN = re.compile(f" ← .+ {CONTRADICTION}$", re.MULTILINE)
-"""Matches what `mark_row` adds to a row."""
+ROW_POINTER_PATTERN = re.compile(f" ← .+ {CONTRADICTION}$", re.MULTILINE)
+"""Matches what `point_at_row` adds to a row."""
 
 
 def format_counts(exact: int, misplaced: int | None) -> str:
@@ -32,8 +32,8 @@ def format_grid_row(exact: int, misplaced: int, places: int) -> str:
     return EXACT * exact + MISPLACED * misplaced + ABSENT * (places - exact - misplaced)
 
 
-def mark_row(language: Language, line: Html, row: int) -> Html:
-    """Add the mark to a contradicted row, with the number by which the check refers to it."""
+def point_at_row(language: Language, line: Html, row: int) -> Html:
+    """Add the pointer to a contradicted row, with the number by which the check refers to it."""
     return Html(f"{line} ← {language.say('check-row', row + 1)} {CONTRADICTION}")
 
 

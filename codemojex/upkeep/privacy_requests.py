@@ -51,7 +51,7 @@ class PrivacyWorker(Part):
 
     Args:
         announce: tells the notifier that the given notices are ready to send.
-        mark: computes the keyed hash that identifies a forgotten player; see `pseudonyms`.
+        hash_id: computes the keyed hash that identifies a forgotten player; see `pseudonyms`.
         tz: DAILY_TZ.
         on_deletion: receives the player when a deletion begins, and again when it is complete. It must not block.
     """
@@ -60,7 +60,7 @@ class PrivacyWorker(Part):
         self,
         store: Store,
         announce: Callable[[Sequence[NoticeRef]], None],
-        mark: Callable[[int], str],
+        hash_id: Callable[[int], str],
         tz: str,
         clock: Callable[[], datetime] = machine_time,
         on_deletion: Callable[[Player], None] = lambda _: None,
@@ -68,7 +68,7 @@ class PrivacyWorker(Part):
         super().__init__()
         self._store = store
         self._announce = announce
-        self._mark = mark
+        self._hash_id = hash_id
         self._tz = tz
         self._clock = clock
         self._on_deletion = on_deletion
@@ -132,7 +132,7 @@ class PrivacyWorker(Part):
         """Build the next file of an export and write it to the outbox."""
         rows_by_subject: dict[str, list[str]] = {}
         cursor, row_count = request.after, 0
-        read_page = partial(export, player_id=request.player_id, mark=self._mark(request.player_id))
+        read_page = partial(export, player_id=request.player_id, id_hash=self._hash_id(request.player_id))
         while row_count < _MAX_ROWS_PER_FILE:
             page = await self._throttle(self._store.read(partial(read_page, after=cursor), long=True))
             for subject, subject_rows in page.rows.items():
@@ -164,11 +164,11 @@ class PrivacyWorker(Part):
             player = players.known_player(tx, request.player_id)
             if player is None:
                 return []
-            deleted_count = forget_batch(tx, player, self._mark(player.id), now)
+            deleted_count = forget_batch(tx, player, self._hash_id(player.id), now)
             if deleted_count:
                 requests.advance(tx, request, deleted_count)
                 return []
-            forget_result = forget(tx, player, self._mark(player.id), now, mint, self._tz)
+            forget_result = forget(tx, player, self._hash_id(player.id), now, mint, self._tz)
             unregistered.erase_later(tx, player.id, now)
             confirmation = kinds.TEXT.to(player.id, {"text": request.answer})
             return [*forget_result.notices, *outbox.write_many(tx, mint, now, [confirmation])]

@@ -21,7 +21,7 @@ class Harness(IntakeHarness):
 
     async def stored(self):
         """Return the presence and time of each person's sighting."""
-        ids = {self.rules.mark(id): id for id in (ADA, BO, CY)}
+        ids = {self.rules.hash_id(id): id for id in (ADA, BO, CY)}
         return {
             ids[row.mark]: (row.presence, row.seen_at) for row in await rows(self.store, schema.sightings)
         }

@@ -9,7 +9,7 @@ import pytest
 
 import emq
 from codemojex.config.settings import read_settings
-from codemojex.local.play_isolation import isolation_overrides
+from codemojex.local.play_servers import server_overrides
 from codemojex.process.queue_owners import QueueOwners
 from codemojex.store import deployment
 from tests.support.commands import run_codemojex
@@ -125,7 +125,7 @@ async def test_play_uses_separate_queues_on_a_bots_server(taken, valkey_url, que
         guess_queue=queue,
     )
 
-    assert (await isolation_overrides(exported))["guess_queue"] == f"play.{queue}"
+    assert (await server_overrides(exported))["guess_queue"] == f"play.{queue}"
 
 
 async def test_swarm_refuses_a_bots_server(own_real_server, short_folder):

@@ -11,7 +11,7 @@ from contextlib import suppress
 import pytest
 
 from codemojex.play.people import access
-from codemojex.play.people.pseudonyms import mark_of
+from codemojex.play.people.pseudonyms import hash_id
 from codemojex.testing.leaks import LeakScan
 from codemojex.testing.miniapp import ApiError
 from tests.flows.dailies import TUESDAY_NOON, todays_daily
@@ -251,7 +251,7 @@ class FriendlyPlayers:
         self.consent.link_owners[token] = player.name
 
     def mark(self, player):
-        return mark_of(player.id, self.game.app.settings.token().encode())
+        return hash_id(player.id, self.game.app.settings.token().encode())
 
 
 @pytest.mark.game(at=TUESDAY_NOON, secret=None, dice=5, miniapp=True)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from codemojex.play.people import access
-from codemojex.play.people.pseudonyms import mark_of
+from codemojex.play.people.pseudonyms import hash_id
 from tests.flows.dailies import TUESDAY_NOON, crack_daily, todays_daily, wrong_guesses
 from tests.flows.steps import change_gate
 from tests.support.wording import has_message, message_text, saw_message
@@ -138,7 +138,7 @@ async def test_a_player_who_is_banned_during_the_daily_gets_no_closing_message(g
     for player in (ada, bo):
         await player.says("/daily", "/daily remind 13:00")
         await player.guesses(*wrong_guesses(todays_daily(game), 1))
-    mark, message_count = mark_of(ada.id, game.app.settings.token().encode()), len(ada.chat.messages)
+    mark, message_count = hash_id(ada.id, game.app.settings.token().encode()), len(ada.chat.messages)
 
     await change_gate(game, lambda tx, now: access.ban(tx, ada.id, mark, now))
     await game.pass_time(hours=2)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from codemojex.play.people import access
-from codemojex.play.people.pseudonyms import mark_of
+from codemojex.play.people.pseudonyms import hash_id
 from codemojex.store.deployment import set_maintenance
 from tests.flows.steps import change_gate
 from tests.support.wording import message_text
@@ -16,7 +16,7 @@ async def test_a_banned_player_is_notified_once_and_others_keep_playing(game):
     fruit = await game.group("Fruit", "Ada", "Bo")
     ada, bo = fruit["Ada"], fruit["Bo"]
     await ada.says("/new hard")
-    mark = mark_of(ada.id, game.app.settings.token().encode())
+    mark = hash_id(ada.id, game.app.settings.token().encode())
 
     await change_gate(game, lambda tx, now: access.ban(tx, ada.id, mark, now))
     await ada.guesses(NEAR)

@@ -6,7 +6,7 @@ import pytest
 
 from codemojex.play.friends import friendships
 from codemojex.play.people import access
-from codemojex.play.people.pseudonyms import mark_of
+from codemojex.play.people.pseudonyms import hash_id
 from tests.flows.steps import change_gate
 from tests.miniapp.scenes import friend_token_of, scene
 
@@ -98,7 +98,7 @@ async def test_the_body_must_name_one_player_in_one_valid_way(game, api):
 
 async def test_a_banned_friend_is_hidden_and_their_link_is_invalid(game, api):
     ada, bo, cy = await daily_players(game, api, "Ada", "Bo", "Cy")
-    token, mark = await token_of(api, ada), mark_of(ada.id, game.app.settings.token().encode())
+    token, mark = await token_of(api, ada), hash_id(ada.id, game.app.settings.token().encode())
     await add(api, bo, token=token)
 
     await change_gate(game, lambda tx, now: access.ban(tx, ada.id, mark, now))

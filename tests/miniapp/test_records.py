@@ -7,8 +7,8 @@ from datetime import UTC, datetime
 import pytest
 
 from codemojex.game.rating import PROVISIONAL_GAMES
-from codemojex.miniapp.routes.records import _DAY_STATE_BY_MARK
-from codemojex.play.daily.streaks import Mark
+from codemojex.miniapp.routes.records import _DAY_STATE_NAMES
+from codemojex.play.daily.streaks import DayState
 from codemojex.play.views import leaderboards
 from tests.miniapp.stored import nothing_changes
 from tests.support.wording import message_text
@@ -99,7 +99,7 @@ async def test_the_calendar_has_a_state_for_each_day_until_today(game, api):
 
 
 def test_every_calendar_mark_has_its_own_state():
-    assert len({_DAY_STATE_BY_MARK[mark] for mark in Mark}) == len(Mark)
+    assert len({_DAY_STATE_NAMES[state] for state in DayState}) == len(DayState)
 
 
 @pytest.mark.slow

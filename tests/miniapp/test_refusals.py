@@ -14,7 +14,7 @@ from codemojex.local.telegram.init_data import sign
 from codemojex.miniapp import auth
 from codemojex.play.actions import runner
 from codemojex.play.people import access
-from codemojex.play.people.pseudonyms import mark_of
+from codemojex.play.people.pseudonyms import hash_id
 from codemojex.play.rooms import group_links
 from codemojex.store.deployment import set_maintenance
 from codemojex.testing.miniapp import ApiError
@@ -82,7 +82,7 @@ async def test_every_route_refuses_missing_altered_expired_and_foreign_init_data
 
 async def test_every_route_refuses_a_banned_player_and_everyone_during_maintenance(game):
     ada, all_requests = await every_route(game)
-    client, mark = client_of(game, ada), mark_of(ada.id, game.app.settings.token().encode())
+    client, mark = client_of(game, ada), hash_id(ada.id, game.app.settings.token().encode())
     gates = {
         (403, "banned"): (
             lambda tx, now: access.ban(tx, ada.id, mark, now),
@@ -325,7 +325,7 @@ async def status_without_a_body(api, player):
 async def test_a_banned_player_is_refused_before_the_body_is_read(game, api, monkeypatch):
     monkeypatch.setattr(runner, "GATE_MAX_AGE_S", 3_600)
     ada = await game.person("Ada")
-    mark = mark_of(ada.id, game.app.settings.token().encode())
+    mark = hash_id(ada.id, game.app.settings.token().encode())
     await game.app.store.transact(lambda tx: access.ban(tx, ada.id, mark, game.clock()))
     await api.server.services.runner.load_gate()
 

@@ -116,7 +116,7 @@ class IntakeHarness:
         self.runner = Runner(self.store, rules, after)
         self.intake = Intake(self.runner, self.bot)
         self.privacy_worker = PrivacyWorker(
-            self.store, self.announced.extend, rules.mark, self.tz, lambda: self.now
+            self.store, self.announced.extend, rules.hash_id, self.tz, lambda: self.now
         )
 
     def _reread(self) -> None:

@@ -13,7 +13,7 @@ from pathlib import Path
 from codemojex.local.telegram import Event, EventKind, Message, Person
 from codemojex.local.terminal.buttons import Buttons
 from codemojex.local.terminal.letters import Letters
-from codemojex.texts.marks import ROW_MARK_PATTERN
+from codemojex.texts.marks import ROW_POINTER_PATTERN
 from codemojex.texts.symbols import DRAFT_PREFIX, HINTS_PREFIX, is_empty_draft
 
 
@@ -165,20 +165,20 @@ class InboxReader:
         """Return the indexes of a game card's new lines above the draft. The draft is shown at the prompt instead.
 
         The lines below a new guess explain its result, so they are included even if the edit did not change them.
-        So is the row that it contradicts. A row that has only lost that mark is not new.
+        So is the row that it contradicts. A row that has only lost that pointer is not new.
         The list of hints does not count as new either, because the bot announces each hint in a message of its own.
         """
         lines = new_text.split("\n")
         end = next((index for index, line in enumerate(lines) if line.startswith(DRAFT_PREFIX)), len(lines))
-        unmarked_texts = (ROW_MARK_PATTERN.sub("", text) for text in (old_text, new_text))
-        new_lines = {index for index in changed_lines(*unmarked_texts) if index < end}
+        plain_texts = (ROW_POINTER_PATTERN.sub("", text) for text in (old_text, new_text))
+        new_lines = {index for index in changed_lines(*plain_texts) if index < end}
         if end < len(lines) and lines[end - 1].startswith(HINTS_PREFIX):
             new_lines.discard(end - 1)
         last_guess_index = max(
             (index for index in new_lines if self._letters.is_symbol(lines[index][0])), default=end
         )
         if last_guess_index < end:
-            new_lines |= {index for index, line in enumerate(lines) if ROW_MARK_PATTERN.search(line)}
+            new_lines |= {index for index, line in enumerate(lines) if ROW_POINTER_PATTERN.search(line)}
         return frozenset(new_lines | {index for index in range(last_guess_index, end) if lines[index]})
 
 

@@ -12,15 +12,15 @@ from codemojex.miniapp.call import Call
 from codemojex.miniapp.responses import json_response
 from codemojex.miniapp.serializers import Json
 from codemojex.play.actions.miniapp import views
-from codemojex.play.actions.miniapp.types import Leader, LeaderBoard, Mark, PointsBoard, PointsRow
+from codemojex.play.actions.miniapp.types import DayState, Leader, LeaderBoard, PointsBoard, PointsRow
 from codemojex.play.actions.types import Period
 
-_DAY_STATE_BY_MARK = {
-    Mark.DONE: "cracked",
-    Mark.LOST: "missed",
-    Mark.MISSED: "skipped",
-    Mark.FROZEN: "frozen",
-    Mark.OPEN: "open",
+_DAY_STATE_NAMES = {
+    DayState.DONE: "cracked",
+    DayState.LOST: "missed",
+    DayState.MISSED: "skipped",
+    DayState.FROZEN: "frozen",
+    DayState.OPEN: "open",
 }
 
 
@@ -47,7 +47,7 @@ async def get_stats(call: Call) -> web.Response:
             "calendar": {
                 "today": stats.today,
                 "first_weekday": call.language.first_weekday,
-                "days": [_DAY_STATE_BY_MARK[mark] for mark in stats.calendar],
+                "days": [_DAY_STATE_NAMES[state] for state in stats.calendar],
             },
         }
     )

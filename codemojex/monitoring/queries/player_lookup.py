@@ -13,7 +13,7 @@ from functools import partial
 from sqlalchemy import Connection, select
 
 from codemojex.play.people.access import stored_bans
-from codemojex.play.people.pseudonyms import mark_of
+from codemojex.play.people.pseudonyms import hash_id
 from codemojex.store.ranges import Range, Read, in_range, ranges
 from codemojex.store.schema import AnyRow, players
 
@@ -109,15 +109,15 @@ def list_bans(tx: Connection, key: bytes | None, limit: int) -> list[Ban]:
     """Return the bans, newest first. ``key`` is the bot token, with which an earlier release hashed the banned ids."""
     stored = stored_bans(tx)
     by_id = {id: Ban(id, None, None, at) for id, _, at in stored if id is not None}
-    marks = {mark: at for id, mark, at in stored if id is None}
+    id_hashes = {id_hash: at for id, id_hash, at in stored if id is None}
     for row in _all_players(tx):
-        marked_at = marks.pop(mark_of(row.id, key), None) if key and marks else None
-        if banned_at := by_id[row.id].banned_at if row.id in by_id else marked_at or row.banned_at:
+        hash_banned_at = id_hashes.pop(hash_id(row.id, key), None) if key and id_hashes else None
+        if banned_at := by_id[row.id].banned_at if row.id in by_id else hash_banned_at or row.banned_at:
             by_id[row.id] = Ban(row.id, _full_name(row), row.username, banned_at)
     # List the remaining hashes without a player. A hash made with an earlier bot token matches no id, so its player may
     # already be listed above; skip the hash if a listed player has the same ban time.
     ban_times = {ban.banned_at for ban in by_id.values()}
-    unknown = [Ban(None, None, None, at) for at in marks.values() if at not in ban_times]
+    unknown = [Ban(None, None, None, at) for at in id_hashes.values() if at not in ban_times]
     return heapq.nlargest(limit, [*by_id.values(), *unknown], key=lambda ban: ban.banned_at)
 
 

@@ -121,7 +121,7 @@ def rematch(ctx: Context, game_id: int, confirmed_race: int | None = None) -> En
 
 
 def _accept(ctx: Context, code: str, solo_game: GameView | None, confirmed_race: int | None) -> Entry:
-    offer = challenges.require_offer(ctx.tx, ctx.actor.id, ctx.rules.mark(ctx.actor.id), code)
+    offer = challenges.require_offer(ctx.tx, ctx.actor.id, ctx.rules.hash_id(ctx.actor.id), code)
     if solo_game is not None and not _is_disposable(ctx, solo_game):
         return _postpone(ctx, solo_game)
     left_room = _switch_to_solo(ctx, confirmed_race, discards_game=solo_game is not None)

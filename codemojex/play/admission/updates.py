@@ -92,7 +92,7 @@ def record_all(tx: Connection, keys: Sequence[tuple[UpdateKey, str, str | None]]
     if not keys:
         return
     values = [_update_row(*key) for key in keys]
-    result = tx.execute(_insert_updates(tx.dialect.name), {"marks": values, "now": now})
+    result = tx.execute(_insert_updates(tx.dialect.name), {"records": values, "now": now})
     if result.rowcount < len(keys):
         raise TryAgain("an update was processed by another transaction")
 
@@ -179,7 +179,7 @@ def _update_row(key: UpdateKey, outcome: str, reason: str | None) -> dict[str, A
 @cache
 def _insert_updates(dialect: str) -> Any:
     columns = (column for column in updates.c if column is not updates.c.seen_at)
-    row = rows_from_json(dialect, "marks", **{column.name: column.type for column in columns})
+    row = rows_from_json(dialect, "records", **{column.name: column.type for column in columns})
     row["seen_at"] = bindparam("now", type_=UtcDateTime)
     statement = upsert_rows(dialect, updates, row)
     return statement.on_conflict_do_nothing().execution_options(preserve_rowcount=True)

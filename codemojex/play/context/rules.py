@@ -27,7 +27,7 @@ class Rules:
         clock: returns the time, in aware UTC.
         tz: DAILY_TZ, the time zone of the daily and the leaderboards.
         acts_per_second: the rate limit on commands, from which the other limits derive; 0 disables them all.
-        key: the HMAC key for `mark`; must be the same in all processes and across restarts.
+        key: the HMAC key for `hash_id`; must be the same in all processes and across restarts.
         app_url: the Mini App's address, if buttons in chat should open it.
         cutoff: takes the present time, and returns the time up to which messages have arrived; see `deadlines.CatchUp`.
     """
@@ -44,6 +44,6 @@ class Rules:
     app_url: str | None = None
     cutoff: Callable[[datetime], datetime] = lambda now: now
 
-    def mark(self, player_id: int) -> str:
+    def hash_id(self, player_id: int) -> str:
         """Return the keyed hash that identifies a player after they are forgotten; see `pseudonyms`."""
-        return pseudonyms.mark_of(player_id, self.key)
+        return pseudonyms.hash_id(player_id, self.key)

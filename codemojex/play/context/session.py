@@ -44,7 +44,7 @@ class Session:
     def guesses(self) -> Guesses:
         """The `Guesses` instance that admits guesses in this transaction."""
         rules = self.rules
-        return Guesses(self.tx, self.now, rules.mint, rules.limits, rules.tz, rules.mark)
+        return Guesses(self.tx, self.now, rules.mint, rules.limits, rules.tz, rules.hash_id)
 
     def register(self, people: Collection[Person], reachable_ids: Collection[int] = ()) -> dict[int, Player]:
         """Create or update the players for different people, and return them by id. Every new player is stored here.
@@ -57,7 +57,7 @@ class Session:
         """
         registered = players.upsert_all(self.tx, people, self.now, reachable_ids)
         new_ids = [id for id, player in registered.items() if player.created_at == self.now]
-        pseudonyms.restore_dailies(self.tx, {self.rules.mark(id): id for id in new_ids})
+        pseudonyms.restore_dailies(self.tx, {self.rules.hash_id(id): id for id in new_ids})
         return registered
 
     def check_access(
@@ -76,7 +76,7 @@ class Session:
         """
         if self.gate.closed_at is not None:
             raise UnderMaintenance
-        if self.gate.refuses(actor_id, self.rules.mark) and not (private and open_to_banned):
+        if self.gate.refuses(actor_id, self.rules.hash_id) and not (private and open_to_banned):
             raise Banned(
                 tell=in_app or (private and record_if_new(self.tx, actor_id, Banned.reason, self.now))
             )

@@ -97,7 +97,7 @@ class FinishedDaily:
             "code": self.code,
             "players": self.players,
             "ahead": self.ahead,
-            "kept": calendar[: -age.days - 1].endswith(streaks.Mark.FROZEN),
+            "kept": calendar[: -age.days - 1].endswith(streaks.DayState.FROZEN),
             "reminded": self.reminded,
             "today": today,
             "now": int(now.timestamp()),

@@ -55,7 +55,7 @@ class Finish:
         return self.run.day
 
 
-class Mark(StrEnum):
+class DayState(StrEnum):
     """The state of a day in the calendar."""
 
     DONE = "x"
@@ -145,7 +145,7 @@ def load_streaks(tx: Connection, player_ids: Collection[int], today: str) -> dic
 
 
 def calendar(tx: Connection, player_id: int, today: str) -> str:
-    """Return a `Mark` for each day from the player's first finish in the last `CALENDAR_WEEKS` weeks to ``today``."""
+    """Return each day's `DayState`, from the player's first finish in the last `CALENDAR_WEEKS` weeks until today."""
     return calendars(tx, [player_id], today)[player_id]
 
 
@@ -175,22 +175,22 @@ def build_calendar(finishes: Iterable[Finish], today: date) -> str:
         finish.day: finish for finish in finishes if today - _CALENDAR_SPAN < finish.day <= today
     }
     if not finish_by_day:
-        return Mark.OPEN
+        return DayState.OPEN
     frozen_days = {finish.run.freeze for finish in finish_by_day.values()}
     if max(finish_by_day) == today - 2 * _ONE_DAY:
         frozen_days.add(today - _ONE_DAY)  # a freeze covers yesterday if the player finishes today
 
-    def mark(day: date) -> Mark:
+    def state_of(day: date) -> DayState:
         if day in finish_by_day:
-            return Mark.DONE if finish_by_day[day].guesses else Mark.LOST
+            return DayState.DONE if finish_by_day[day].guesses else DayState.LOST
         if day == today:
-            return Mark.OPEN
+            return DayState.OPEN
         previous = finish_by_day.get(day - _ONE_DAY)
         is_whole = previous is not None and previous.run.as_of(day + _ONE_DAY) == previous.run.length
-        return Mark.FROZEN if is_whole and day in frozen_days else Mark.MISSED
+        return DayState.FROZEN if is_whole and day in frozen_days else DayState.MISSED
 
     first_day = min(finish_by_day)
-    return "".join(mark(first_day + n * _ONE_DAY) for n in range((today - first_day).days + 1))
+    return "".join(state_of(first_day + n * _ONE_DAY) for n in range((today - first_day).days + 1))
 
 
 def as_run(row: AnyRow) -> Run:

@@ -1,6 +1,6 @@
-"""Turn the marks of `outbox.reports` into one message a day for each player, which later news edits.
+"""Turn the pending news of `outbox.reports` into one message a day for each player, which later news edits.
 
-One transaction clears the marks, records the report and writes its notice, so neither a crash nor a second process can
+One transaction clears the news, records the report and writes its notice, so neither a crash nor a second process can
 cause a second message. The names and results are read when the message is sent; see `friends.news`.
 """
 
@@ -34,26 +34,28 @@ _SWEEP_DELAY = timedelta(minutes=5)  # a finish in a daily's last seconds is see
 def any_due(tx: Connection, now: datetime) -> bool:
     """Return whether there is news to report, and the outbox has room for more bulk messages."""
     return (
-        tx.execute(_ANY_MARK, {"joined_by": now - _WAIT_FOR_RESULT}).first() is not None
+        tx.execute(_ANY_PENDING, {"joined_by": now - _WAIT_FOR_RESULT}).first() is not None
         and outbox.bulk_capacity(tx) > 0
     )
 
 
 def report(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> list[NoticeRef]:
-    """Clear up to ``limit`` marks, and write or update today's report for each player whom they concern."""
-    marks = tx.execute(_LOCK_MARKS, {"joined_by": now - _WAIT_FOR_RESULT, "limit": limit}).all()
+    """Clear up to ``limit`` items of news, and write or update today's report for each player whom they concern."""
+    items = tx.execute(_LOCK_PENDING, {"joined_by": now - _WAIT_FOR_RESULT, "limit": limit}).all()
     today, oldest_day = local_day(now, tz), daily.oldest_day(now - _SWEEP_DELAY, tz)
-    # The marks are sorted by day, so each recipient gets their latest.
+    # The items are sorted by day, so each recipient gets their latest.
     day_by_id = {
-        mark.friend_id: mark.unreported_day
-        for mark in marks
-        if mark.is_news and mark.unreported_day >= (today if mark.is_call else oldest_day)
+        item.friend_id: item.unreported_day
+        for item in items
+        if item.is_news and item.unreported_day >= (today if item.is_call else oldest_day)
     }
     recipients = tx.execute(_LOCK_PLAYERS, {"players": day_by_id.keys()}).all()
-    # A player who is busy in another transaction keeps their marks for the next batch.
+    # A player who is busy in another transaction keeps their pending news for the next batch.
     busy_ids = day_by_id.keys() - {player.id for player in recipients}
-    if done_marks := [mark for mark in marks if mark.friend_id not in busy_ids]:
-        tx.execute(_CLEAR_MARK, [{"player": mark.player_id, "other": mark.friend_id} for mark in done_marks])
+    if done_items := [item for item in items if item.friend_id not in busy_ids]:
+        tx.execute(
+            _CLEAR_PENDING, [{"player": item.player_id, "other": item.friend_id} for item in done_items]
+        )
 
     reported_players, other_players = list[AnyRow](), list[AnyRow]()
     for player in filter(accepts_reports, recipients):
@@ -128,12 +130,12 @@ def _count_ignored(player: AnyRow, finishes: Sequence[Finish]) -> int:
 
 
 def _finish_time(player_id: ColumnElement[int]) -> ColumnElement[datetime]:
-    """Return SQL for when a player finished the daily of a mark; null if they have not."""
+    """Return SQL for when a player finished the daily that an item of news is about; null if they have not."""
     is_that_finish = days.c.player_id == player_id, days.c.day == friendships.c.unreported_day
     return select(days.c.finished_at).where(*is_that_finish).scalar_subquery()
 
 
-_MARKS = (
+_PENDING = (
     select(friendships.c.player_id, friendships.c.friend_id, friendships.c.unreported_day)
     .where(friendships.c.unreported_day.is_not(None))
     .where(
@@ -142,20 +144,20 @@ _MARKS = (
     )
     .order_by(friendships.c.unreported_day)
 )
-_ANY_MARK = _MARKS.limit(1)
+_ANY_PENDING = _PENDING.limit(1)
 _IS_RESULT = friendships.c.joined_day.is_distinct_from(friendships.c.unreported_day)
 # A call to play is of no use after midnight, when only those who have begun the puzzle can finish it.
 _IS_CALL = _IS_RESULT & _finish_time(friendships.c.friend_id).is_(None)
-# A friend who has finished since the mark was made has already seen this result below their own.
+# A friend who has finished since the news arose has already seen this result below their own.
 _IS_SEEN = _IS_RESULT & (_finish_time(friendships.c.friend_id) > _finish_time(friendships.c.player_id)).is_(
     True
 )
-_LOCK_MARKS = (
-    _MARKS.add_columns((ARE_FRIENDS & ~_IS_SEEN).label("is_news"), _IS_CALL.label("is_call"))
+_LOCK_PENDING = (
+    _PENDING.add_columns((ARE_FRIENDS & ~_IS_SEEN).label("is_news"), _IS_CALL.label("is_call"))
     .limit(bindparam("limit"))
     .with_for_update(of=friendships, key_share=True, skip_locked=True)
 )
-_CLEAR_MARK = update(friendships).where(IS_PAIR).values(unreported_day=None)
+_CLEAR_PENDING = update(friendships).where(IS_PAIR).values(unreported_day=None)
 
 _LOCK_PLAYERS = (
     select(players).where(in_list(players.c.id, "players")).with_for_update(key_share=True, skip_locked=True)

@@ -1,7 +1,7 @@
 """Record the news that a player is told about: a friend has accepted their link, or has finished the daily.
 
-Either event only marks the friend's own row of `friendships`, so a crowd never waits for one player's row. The sweep
-turns the marks into messages, called reports; see `lifecycle.friend_reports`.
+Either event only notes pending news in the friend's own row of `friendships`, so a crowd never waits for one player's
+row. The sweep turns that news into messages, called reports; see `lifecycle.friend_reports`.
 """
 
 from __future__ import annotations

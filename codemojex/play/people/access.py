@@ -1,10 +1,10 @@
 """Access control: bans and maintenance mode.
 
-A ban has two rows in `bans`. One holds the player's mark, which changes with the bot token. The other holds their id,
-followed by the start of that mark. The previous release reads and writes the same two rows.
+A ban has two rows in `bans`. One holds the player's hash, which changes with the bot token. The other holds their id,
+followed by the start of that hash. The previous release reads and writes the same two rows.
 
-Releases before 0.12.0 wrote and deleted only the mark's row. A stored mark without an id is therefore a ban, and a
-stored id without its mark is a ban that has been lifted.
+Releases before 0.12.0 wrote and deleted only the hash's row. A stored hash without an id is therefore a ban, and a
+stored id without its hash is a ban that has been lifted.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from codemojex.store.deployment import maintenance_at
 from codemojex.store.schema import bans, contest_wins, contestants, entrants, players
 from codemojex.store.statements import in_list, upsert
 
-_LINKED_MARK_LENGTH = 32  # this much of a mark fits in a row beside any id
+_LINKED_HASH_LENGTH = 32  # this much of a hash fits in a row beside any id
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,23 +32,23 @@ class Gate:
     Attributes:
         closed_at: when the current maintenance began; None if it is off.
         banned_ids: the ids of banned players, forgotten ones included.
-        marks: the keyed hashes of the players whom an earlier release banned; see `pseudonyms.mark_of`.
+        id_hashes: the keyed hashes of the players whom an earlier release banned; see `pseudonyms.hash_id`.
     """
 
     closed_at: datetime | None = None
     banned_ids: frozenset[int] = frozenset()
-    marks: frozenset[str] = frozenset()
+    id_hashes: frozenset[str] = frozenset()
 
-    def refuses(self, player_id: int, mark_of: Callable[[int], str]) -> bool:
+    def refuses(self, player_id: int, hash_id: Callable[[int], str]) -> bool:
         """Return whether a player is banned."""
-        return player_id in self.banned_ids or (bool(self.marks) and mark_of(player_id) in self.marks)
+        return player_id in self.banned_ids or (bool(self.id_hashes) and hash_id(player_id) in self.id_hashes)
 
 
 class StoredBan(NamedTuple):
-    """A ban in force. ``player_id`` is None if an earlier release stored only the mark."""
+    """A ban in force. ``player_id`` is None if an earlier release stored only the hash."""
 
     player_id: int | None
-    mark: str
+    id_hash: str
     at: datetime
 
 
@@ -56,40 +56,44 @@ def load_gate(tx: Connection) -> Gate:
     """Read the current bans and maintenance mode."""
     stored = stored_bans(tx)
     banned_ids = {*tx.scalars(_SELECT_BANNED_PLAYERS), *(each.player_id for each in stored)}
-    marks = frozenset(each.mark for each in stored if each.player_id is None)
-    return Gate(maintenance_at(tx), frozenset(id for id in banned_ids if id is not None), marks)
+    id_hashes = frozenset(each.id_hash for each in stored if each.player_id is None)
+    return Gate(maintenance_at(tx), frozenset(id for id in banned_ids if id is not None), id_hashes)
 
 
 def stored_bans(tx: Connection) -> list[StoredBan]:
     """Return the bans in the `bans` table. A player has one for each bot token under which they were banned."""
     rows = tx.execute(_SELECT_BANS).all()
     ids = {start: int(id) for id, start in (row.mark.split(":") for row in rows if ":" in row.mark)}
-    return [StoredBan(ids.get(mark[:_LINKED_MARK_LENGTH]), mark, at) for mark, at in rows if ":" not in mark]
+    return [
+        StoredBan(ids.get(id_hash[:_LINKED_HASH_LENGTH]), id_hash, at)
+        for id_hash, at in rows
+        if ":" not in id_hash
+    ]
 
 
-def ban(tx: Connection, player_id: int, mark: str, now: datetime) -> bool:
+def ban(tx: Connection, player_id: int, id_hash: str, now: datetime) -> bool:
     """Ban a player, and remove them from all contests. Return False if they were already banned.
 
     The ban survives the deletion of their data, a new bot token and a restore.
     """
-    return _ban_all(tx, {player_id: mark}, {player_id: now}) > 0
+    return _ban_all(tx, {player_id: id_hash}, {player_id: now}) > 0
 
 
-def keep_ban(tx: Connection, player_id: int, mark: str) -> None:
+def keep_ban(tx: Connection, player_id: int, id_hash: str) -> None:
     """Add a player's id to their ban, if they have one. Call this before their row is deleted."""
-    marked_at = tx.scalar(select(bans.c.banned_at).where(bans.c.mark == mark))
-    if (banned_at := marked_at or _flagged_at(tx, [player_id]).get(player_id)) is not None:
-        ban(tx, player_id, mark, banned_at)
+    hash_banned_at = tx.scalar(select(bans.c.banned_at).where(bans.c.mark == id_hash))
+    if (banned_at := hash_banned_at or _flagged_at(tx, [player_id]).get(player_id)) is not None:
+        ban(tx, player_id, id_hash, banned_at)
 
 
-def unban(tx: Connection, player_id: int, mark: str) -> bool:
+def unban(tx: Connection, player_id: int, id_hash: str) -> bool:
     """Lift a ban. Return False if there was none."""
     recorded = decisions.bans_in_force(decisions.load_bans(tx, player_id))
     decisions.record(tx, [each.lifted() for each in recorded])
-    return _unban_all(tx, {player_id: mark}) > 0
+    return _unban_all(tx, {player_id: id_hash}) > 0
 
 
-def replay(tx: Connection, new: Collection[Ban], mark_of: Callable[[int], str]) -> tuple[int, int]:
+def replay(tx: Connection, new: Collection[Ban], hash_id: Callable[[int], str]) -> tuple[int, int]:
     """Record and apply bans and unbans that the database lacks, in a constant number of statements.
 
     Return how many players this has banned, and how many it has unbanned.
@@ -99,8 +103,8 @@ def replay(tx: Connection, new: Collection[Ban], mark_of: Callable[[int], str]) 
     in_force = sorted(decisions.bans_in_force(decisions.load_bans(tx)), key=lambda each: each.at)
     latest_times = {each.player_id: each.at for each in in_force if each.player_id in player_ids}
     return (
-        _ban_all(tx, {id: mark_of(id) for id in latest_times}, latest_times),
-        _unban_all(tx, {id: mark_of(id) for id in player_ids - latest_times.keys()}),
+        _ban_all(tx, {id: hash_id(id) for id in latest_times}, latest_times),
+        _unban_all(tx, {id: hash_id(id) for id in player_ids - latest_times.keys()}),
     )
 
 
@@ -119,57 +123,62 @@ def unrecorded_decisions(tx: Connection, recorded: set[Decision]) -> set[Decisio
     return {each for each in current | lifted if each not in recorded}
 
 
-def _ban_all(tx: Connection, marks: Mapping[int, str], times: Mapping[int, datetime]) -> int:
-    """Ban the players in ``marks``, and return how many were not banned yet. The others keep their ban's time."""
-    if not marks:
+def _ban_all(tx: Connection, id_hashes: Mapping[int, str], times: Mapping[int, datetime]) -> int:
+    """Ban the players in ``id_hashes``, and return how many were not banned yet. The others keep their ban's time."""
+    if not id_hashes:
         return 0
-    flagged_at = _flagged_at(tx, marks.keys())
-    own_bans = _own_bans(tx, marks, flagged_at)
+    flagged_at = _flagged_at(tx, id_hashes.keys())
+    own_bans = _own_bans(tx, id_hashes, flagged_at)
     earlier_times = {id: min(each.at for each in own) for id, own in own_bans.items()} | flagged_at
-    new_bans = [Ban(id, earlier_times.get(id, times[id])) for id in sorted(marks)]
+    new_bans = [Ban(id, earlier_times.get(id, times[id])) for id in sorted(id_hashes)]
 
     tx.execute(_FLAG_PLAYER, [{"player": each.player_id, "at": each.at} for each in new_bans])
     for table in (contestants, contest_wins, entrants):
-        tx.execute(delete(table).where(in_list(table.c.player_id, "players")), {"players": marks.keys()})
+        tx.execute(delete(table).where(in_list(table.c.player_id, "players")), {"players": id_hashes.keys()})
     rows = [
         {"mark": key, "banned_at": each.at}
         for each in new_bans
-        for key in (marks[each.player_id], f"{each.player_id}:{marks[each.player_id][:_LINKED_MARK_LENGTH]}")
+        for key in (
+            id_hashes[each.player_id],
+            f"{each.player_id}:{id_hashes[each.player_id][:_LINKED_HASH_LENGTH]}",
+        )
     ]
     tx.execute(upsert(tx.dialect.name, bans).on_conflict_do_nothing(), rows)
     decisions.record(tx, new_bans)
-    return len(marks) - len(earlier_times)
+    return len(id_hashes) - len(earlier_times)
 
 
-def _unban_all(tx: Connection, marks: Mapping[int, str]) -> int:
-    """Lift the bans of the players in ``marks``, and return how many had one."""
-    if not marks:
+def _unban_all(tx: Connection, id_hashes: Mapping[int, str]) -> int:
+    """Lift the bans of the players in ``id_hashes``, and return how many had one."""
+    if not id_hashes:
         return 0
-    flagged_at = _flagged_at(tx, marks.keys())
-    own_bans = _own_bans(tx, marks, flagged_at)
+    flagged_at = _flagged_at(tx, id_hashes.keys())
+    own_bans = _own_bans(tx, id_hashes, flagged_at)
     lifted = {Ban(id, at) for id, at in flagged_at.items()}
     lifted |= {Ban(id, each.at) for id, own in own_bans.items() for each in own}
     decisions.record(tx, [each.lifted() for each in lifted])
 
-    tx.execute(_UNFLAG_PLAYERS, {"players": marks.keys()})
-    keys = {each.mark for own in own_bans.values() for each in own}
-    keys |= {key for key in tx.scalars(select(bans.c.mark)) if ":" in key and int(key.split(":")[0]) in marks}
+    tx.execute(_UNFLAG_PLAYERS, {"players": id_hashes.keys()})
+    keys = {each.id_hash for own in own_bans.values() for each in own}
+    keys |= {
+        key for key in tx.scalars(select(bans.c.mark)) if ":" in key and int(key.split(":")[0]) in id_hashes
+    }
     tx.execute(delete(bans).where(in_list(bans.c.mark, "keys")), {"keys": keys})
     return len({each.player_id for each in lifted})
 
 
 def _own_bans(
-    tx: Connection, marks: Mapping[int, str], flagged_at: Mapping[int, datetime]
+    tx: Connection, id_hashes: Mapping[int, str], flagged_at: Mapping[int, datetime]
 ) -> dict[int, list[StoredBan]]:
-    """Return the stored bans of the players in ``marks``, by id. Players without one are omitted."""
-    ids_by_mark = {mark: id for id, mark in marks.items()}
+    """Return the stored bans of the players in ``id_hashes``, by id. Players without one are omitted."""
+    ids_by_hash = {id_hash: id for id, id_hash in id_hashes.items()}
     ids_by_time = {at: id for id, at in flagged_at.items()}
     own_bans: dict[int, list[StoredBan]] = {}
     for each in stored_bans(tx):
-        owner_id = ids_by_mark.get(each.mark, each.player_id)
-        if owner_id is None:  # a mark that an earlier release made with an earlier token has only its time
+        owner_id = ids_by_hash.get(each.id_hash, each.player_id)
+        if owner_id is None:  # a hash that an earlier release made with an earlier token has only its time
             owner_id = ids_by_time.get(each.at)
-        if owner_id is not None and owner_id in marks:
+        if owner_id is not None and owner_id in id_hashes:
             own_bans.setdefault(owner_id, []).append(each)
     return own_bans
 

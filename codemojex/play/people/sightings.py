@@ -1,6 +1,6 @@
 """Remember who the bot has seen in each group, for when Telegram does not say who is a member.
 
-Most of these people are not players, so a row holds only their mark; see `pseudonyms.mark_of`.
+Most of these people are not players, so a row holds only their hash; see `pseudonyms.hash_id`.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ class Presence(StrEnum):
 class Sighting(NamedTuple):
     """An observation of a person in a group. ``update_id`` is None if it is Telegram's answer to a lookup."""
 
-    mark: str
+    id_hash: str
     chat_id: int
     presence: Presence
     update_id: int | None = None
@@ -81,32 +81,34 @@ def record(tx: Connection, observed: Sequence[Sighting], instances: Mapping[int,
     latest: dict[tuple[str, int], Sighting] = {}
     for sighting in observed:
         chat_id = supergroup_ids.get(sighting.chat_id, sighting.chat_id)
-        latest[sighting.mark, chat_id] = sighting._replace(chat_id=chat_id)
-    params = {"marks": {mark for mark, _ in latest}, "since": now - _REFRESH_INTERVAL}
+        latest[sighting.id_hash, chat_id] = sighting._replace(chat_id=chat_id)
+    params = {"id_hashes": {id_hash for id_hash, _ in latest}, "since": now - _REFRESH_INTERVAL}
     fresh = {(row.mark, row.chat_id): row.presence for row in tx.execute(_SELECT_SIGHTINGS, params)}
     # Sorting makes concurrent transactions lock the rows in the same order.
     changed = [sighting for key, sighting in sorted(latest.items()) if fresh.get(key) != sighting.presence]
     if changed:
         times = {"seen_at": now, "ordered_since": now - _REORDERING_WINDOW}
-        tx.execute(_upsert_sighting(tx.dialect.name), [sighting._asdict() | times for sighting in changed])
+        columns = ("mark", *Sighting._fields[1:])  # the column of the hash has an older name
+        rows = [dict(zip(columns, sighting, strict=True)) | times for sighting in changed]
+        tx.execute(_upsert_sighting(tx.dialect.name), rows)
 
 
 def record_launch(tx: Connection, digest: str, chat_id: int, now: datetime) -> bool:
     """Store a launch of the Mini App from a group, and return False if it was stored before.
 
-    The digest of the launch data takes the place of a mark. It identifies nobody, so the row may outlast `forget`.
+    The digest of the launch data takes the place of a hash. It identifies nobody, so the row may outlast `forget`.
     """
     values = {"mark": digest, "chat_id": chat_id, "presence": Presence.PRESENT, "seen_at": now}
     return tx.execute(_insert_if_new(tx.dialect.name), values).first() is not None
 
 
-def find_evidence(tx: Connection, mark: str, chat_id: int, linked_chat_id: int, now: datetime) -> Evidence:
+def find_evidence(tx: Connection, id_hash: str, chat_id: int, linked_chat_id: int, now: datetime) -> Evidence:
     """Return what is known about a person and a group.
 
     Args:
         linked_chat_id: the id in the group's link, which is the old one if the group has since become a supergroup.
     """
-    rows = tx.execute(_SELECT_SIGHTINGS, {"marks": [mark], "since": now - LIFETIME}).all()
+    rows = tx.execute(_SELECT_SIGHTINGS, {"id_hashes": [id_hash], "since": now - LIFETIME}).all()
     groups = tx.execute(_SELECT_GROUPS, {"chats": {chat_id, linked_chat_id}})
     return Evidence(
         next((Presence(row.presence) for row in rows if row.chat_id == chat_id), None),
@@ -114,9 +116,9 @@ def find_evidence(tx: Connection, mark: str, chat_id: int, linked_chat_id: int, 
     )
 
 
-def forget(tx: Connection, mark: str) -> None:
+def forget(tx: Connection, id_hash: str) -> None:
     """Delete a person's sightings, except those that keep them out of a group. Like a ban, these must not be undone."""
-    tx.execute(delete(sightings).where(sightings.c.mark == mark, sightings.c.presence == Presence.PRESENT))
+    tx.execute(delete(sightings).where(sightings.c.mark == id_hash, sightings.c.presence == Presence.PRESENT))
 
 
 def delete_expired(tx: Connection, now: datetime, limit: int) -> int:
@@ -131,7 +133,7 @@ _SELECT_GROUPS = (
 )
 _SET_INSTANCE = update(chats).where(chats.c.id == bindparam("chat")).values(instance=bindparam("new"))
 _SELECT_SIGHTINGS = select(sightings.c.mark, sightings.c.chat_id, sightings.c.presence).where(
-    in_list(sightings.c.mark, "marks"), sightings.c.seen_at > bindparam("since")
+    in_list(sightings.c.mark, "id_hashes"), sightings.c.seen_at > bindparam("since")
 )
 _KEY = sightings.c.mark, sightings.c.chat_id
 _IS_OLD = sightings.c.seen_at < bindparam("before")

@@ -83,21 +83,21 @@ class ExportPart:
 
 
 def export(
-    tx: Connection, player_id: int, after: str | None = None, limit: int = EXPORT_PAGE_SIZE, mark: str = ""
+    tx: Connection, player_id: int, after: str | None = None, limit: int = EXPORT_PAGE_SIZE, id_hash: str = ""
 ) -> ExportPart:
     """Return the next ``limit`` rows stored about a person, starting at the cursor ``after``.
 
     Scores of open games are left out, because the game's mode may still hide them.
 
     Args:
-        mark: their keyed hash; see `pseudonyms`. Without it, their sightings in groups cannot be found.
+        id_hash: their keyed hash; see `pseudonyms`. Without it, their sightings in groups cannot be found.
     """
     position, last_key = (0, None) if after is None else json.loads(after)
     plan_each_call(tx)
     rows_by_subject: dict[str, list[str]] = {}
     while limit > 0 and position < len(_SUBJECTS):
         subject = _SUBJECTS[position]
-        result = tx.execute(_page_query(subject, mark if subject.by_mark else player_id, last_key, limit))
+        result = tx.execute(_page_query(subject, id_hash if subject.by_hash else player_id, last_key, limit))
         names = [str(name) for name in result.keys()][: -len(subject.key)]  # noqa: SIM118
         rows = result.all()
         # The sort key's columns come last in each row. `names` omits them, so `zip` leaves them out of the export.
@@ -122,13 +122,13 @@ _KEY_PREFIX = "key_"
 class _Subject(NamedTuple):
     """One kind of exported rows. ``key`` is their sort order, and ``build_query`` selects a player's rows.
 
-    ``build_query`` takes the player's id, or their mark if ``by_mark`` is set.
+    ``build_query`` takes the player's id, or their hash if ``by_hash`` is set.
     """
 
     name: str
     key: Sequence[ColumnElement[Any]]
     build_query: Callable[[Any], AnySelect]
-    by_mark: bool = False
+    by_hash: bool = False
 
 
 def _page_query(
@@ -351,10 +351,10 @@ _SUBJECTS = (
     _Subject(
         "sightings",
         [sightings.c.chat_id],
-        lambda mark: select(sightings.c.chat_id, sightings.c.presence, sightings.c.seen_at).where(
-            sightings.c.mark == mark
+        lambda id_hash: select(sightings.c.chat_id, sightings.c.presence, sightings.c.seen_at).where(
+            sightings.c.mark == id_hash
         ),
-        by_mark=True,
+        by_hash=True,
     ),
     *map(_contest_subject, (contestants, contest_wins)),
 )

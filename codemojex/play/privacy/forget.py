@@ -260,14 +260,16 @@ def _create_pseudonym(tx: Connection, now: datetime) -> int:
     return pseudonym_id
 
 
-def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint, tz: str) -> ForgottenPlayer:
+def forget(
+    tx: Connection, player: Player, id_hash: str, now: datetime, mint: Mint, tz: str
+) -> ForgottenPlayer:
     """Forget a person, so that no row of any table holds their name or settings, and only a ban holds their id.
 
     Their solo game is given up. Shared games, open or finished, keep their guesses under a pseudonym. Rows that the
     caller writes afterwards, such as a confirmation, are erased by `upkeep.unregistered` once they are sent.
 
     Args:
-        mark: their keyed hash; see `pseudonyms`. If they return, their guesses and hints in open games still count.
+        id_hash: their keyed hash; see `pseudonyms`. If they return, their guesses and hints in open games still count.
         tz: DAILY_TZ, which determines the season of a game that ends here.
     """
     plan_each_call(tx)
@@ -279,9 +281,9 @@ def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint,
     lock_games(
         tx, open_game_ids
     )  # counting their votes needs these locks, which come before those of guesses
-    known_secrets.remember(tx, mark, games.c.opened_by == player.id)
+    known_secrets.remember(tx, id_hash, games.c.opened_by == player.id)
     pseudonym_id = _create_pseudonym(tx, now)
-    pseudonyms.link_open_games(tx, player.id, pseudonym_id, mark)
+    pseudonyms.link_open_games(tx, player.id, pseudonym_id, id_hash)
     params = {"player": player.id, "pseudonym": pseudonym_id}
     _erase_game_rows(tx, lambda table: table.c.player_id == bindparam("player"), params)
     # A challenge is kept, because the players who already know its secret must still be refused it.
@@ -294,8 +296,8 @@ def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint,
     tx.execute(delete(cards).where(cards.c.player_id == player.id))
     refs += live_messages.redraw(tx, open_game_ids, pseudonym_id, now, mint, tz)
     erase_traces(tx, player.id)
-    sightings.forget(tx, mark)
-    access.keep_ban(tx, player.id, mark)
+    sightings.forget(tx, id_hash)
+    access.keep_ban(tx, player.id, id_hash)
     decisions.record(tx, [Deletion.of(player.id, player.created_at)])
     tx.execute(_MOVE_BROADCAST_CURSORS, {"player": player.id})
     tx.execute(delete(players).where(players.c.id == player.id))
@@ -320,7 +322,7 @@ def _refresh_live_views(tx: Connection, player_id: int) -> None:
 FORGET_BATCH_SIZE = 100  # small, so that other writers are blocked only briefly
 
 
-def forget_batch(tx: Connection, player: Player, mark: str, now: datetime) -> int:
+def forget_batch(tx: Connection, player: Player, id_hash: str, now: datetime) -> int:
     """Erase one batch of a person's history. Return the row count, or 0 once `forget` can erase the rest.
 
     Each batch uses a new pseudonym, so that nothing links all those games to one person.
@@ -331,7 +333,7 @@ def forget_batch(tx: Connection, player: Player, mark: str, now: datetime) -> in
     for query in (_SELECT_GUESSED_GAMES, _SELECT_OPENED_GAMES):
         game_ids = list(tx.execute(query, params).scalars())
         if len(game_ids) == FORGET_BATCH_SIZE:
-            known_secrets.remember(tx, mark, games.c.id.in_(game_ids) & (games.c.opened_by == player.id))
+            known_secrets.remember(tx, id_hash, games.c.id.in_(game_ids) & (games.c.opened_by == player.id))
             _forget_games(tx, player, sorted(set(game_ids)), now)
             return FORGET_BATCH_SIZE
     for ids_query, *statements in _CLEANUP_STEPS:

@@ -127,11 +127,11 @@ def challenge_code_of(tx: Connection, game_id: int) -> str | None:
     ).scalar_one_or_none()
 
 
-def require_offer(tx: Connection, player_id: int, mark: str, code: str) -> Offer:
+def require_offer(tx: Connection, player_id: int, id_hash: str, code: str) -> Offer:
     """Return the challenge with this code, if the player may accept it. This writes nothing.
 
     Args:
-        mark: the player's keyed hash; see `known_secrets`.
+        id_hash: the player's keyed hash; see `known_secrets`.
 
     Raises:
         NoSuchChallenge: there is no challenge with this code.
@@ -148,7 +148,7 @@ def require_offer(tx: Connection, player_id: int, mark: str, code: str) -> Offer
     ):
         raise NoSuchChallenge(code)
     has_played = tx.execute(_SELECT_ALREADY_PLAYED, {"root": row.root_id, "player": player_id}).scalar_one()
-    if has_played or known_secrets.is_known(tx, mark, row.root_id):
+    if has_played or known_secrets.is_known(tx, id_hash, row.root_id):
         raise CodeKnown
     name, result = full_name(row.first_name, row.last_name), DuelResult(row.won, row.guesses, row.hints)
     return Offer(row.id, original_game, original_game.nonce, row.player_id, name, result)

@@ -17,7 +17,7 @@ from sqlalchemy import Connection, select
 from codemojex.config.settings import Settings
 from codemojex.play.people import access, decisions, players
 from codemojex.play.people.decisions import Ban, Decision, Deletion
-from codemojex.play.people.pseudonyms import mark_of
+from codemojex.play.people.pseudonyms import hash_id
 from codemojex.play.privacy.forget import forget, forget_batch
 from codemojex.store import schema
 from codemojex.store.engine import Store
@@ -78,9 +78,9 @@ async def merge(
     except OSError as error:
         if known:  # a bot without a writable folder has nothing to lose until its first decision
             problem = _describe(path, error)
-    # Without a token, a mark matches nobody, as after the token has changed. A ban is then enforced by its id.
+    # Without a token, a hash matches nobody, as after the token has changed. A ban is then enforced by its id.
     key = settings.token().encode() if settings.telegram_token else secrets.token_bytes()
-    changes = await _carry_out(store, known - recorded, partial(mark_of, key=key), now, settings.daily_tz)
+    changes = await _carry_out(store, known - recorded, partial(hash_id, key=key), now, settings.daily_tz)
     return Merged(changes, problem)
 
 
@@ -132,12 +132,12 @@ def _make_default_folder(settings: Settings, path: Path) -> bool:
 
 
 async def _carry_out(
-    store: Store, new: set[Decision], mark: Callable[[int], str], now: datetime, tz: str
+    store: Store, new: set[Decision], hash_of: Callable[[int], str], now: datetime, tz: str
 ) -> Counter[str]:
     """Apply and record decisions. Each is recorded only with its effect, so an interrupted merge can be repeated."""
     changes = Counter(deleted=0, banned=0, unbanned=0)
     if bans := {decision for decision in new if isinstance(decision, Ban)}:
-        replay = partial(access.replay, new=bans, mark_of=mark)
+        replay = partial(access.replay, new=bans, hash_id=hash_of)
         changes["banned"], changes["unbanned"] = await store.transact(replay, long=True)
 
     deletions = {decision for decision in new if isinstance(decision, Deletion)}
@@ -145,7 +145,9 @@ async def _carry_out(
         return changes
     async for ids in ranges(store.read, schema.players.c.id, after=0):
         for id in await store.read(partial(_find_deleted, ids=ids, deletions=deletions), long=True):
-            step = partial(_forget_some, player_id=id, mark=mark(id), deletions=deletions, now=now, tz=tz)
+            step = partial(
+                _forget_some, player_id=id, id_hash=hash_of(id), deletions=deletions, now=now, tz=tz
+            )
             while await store.transact(step):
                 pass
             changes["deleted"] += 1
@@ -160,14 +162,14 @@ def _find_deleted(tx: Connection, ids: Range, deletions: set[Deletion]) -> list[
 
 
 def _forget_some(
-    tx: Connection, player_id: int, mark: str, deletions: set[Deletion], now: datetime, tz: str
+    tx: Connection, player_id: int, id_hash: str, deletions: set[Deletion], now: datetime, tz: str
 ) -> bool:
     """Delete the next part of an account, and return whether more remains. The player is not told a second time."""
     lock_player(tx, player_id)
     player = players.known_player(tx, player_id)
     if player is None or Deletion.of(player.id, player.created_at) not in deletions:
         return False  # another process was faster, and the player may even be back
-    if forget_batch(tx, player, mark, now):
+    if forget_batch(tx, player, id_hash, now):
         return True
-    forget(tx, player, mark, now, mint, tz)
+    forget(tx, player, id_hash, now, mint, tz)
     return False

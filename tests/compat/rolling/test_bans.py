@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 
 from codemojex.play.people import access
-from codemojex.play.people.pseudonyms import mark_of
+from codemojex.play.people.pseudonyms import hash_id
 from tests.compat.rolling.processes import Launcher
 from tests.store.backups.support import add_player, connected
 from tests.support import releases
@@ -29,7 +29,7 @@ async def test_each_release_lifts_the_bans_of_the_other(sqlite_url, tmp_path):
     def banned_ids():
         with connected(sqlite_url) as tx:
             gate = access.load_gate(tx)
-        return {id for id in range(1, 5) if gate.refuses(id, lambda id: mark_of(id, TOKEN.encode()))}
+        return {id for id in range(1, 5) if gate.refuses(id, lambda id: hash_id(id, TOKEN.encode()))}
 
     with contextlib.closing(Launcher(OLD, tmp_path)) as launcher:
         await launcher.verify()

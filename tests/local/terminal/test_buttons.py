@@ -12,7 +12,7 @@ from codemojex.local.terminal.incoming import InboxReader
 from codemojex.local.terminal.letters import Letters
 from codemojex.texts.console import console
 from codemojex.texts.language import language
-from codemojex.texts.marks import mark_row
+from codemojex.texts.marks import point_at_row
 from codemojex.texts.markup import Html
 from tests.local.telegram.conftest import client
 from tests.local.terminal.conftest import KEYS, EchoBot, buttons
@@ -126,7 +126,7 @@ async def test_an_edited_or_reposted_card_shows_only_its_new_lines(echo: EchoBot
 
 async def test_a_new_guess_is_shown_with_the_row_that_it_contradicts(echo: EchoBot, you: Person) -> None:
     reader, keys = InboxReader(you, Letters(KEYS)), buttons("🍎", "✅")
-    marked = mark_row(language("en"), Html("🍎 1"), 0)
+    marked = point_at_row(language("en"), Html("🍎 1"), 0)
     await you.send("hello")
     await echo.settled()
     shown = []

@@ -99,7 +99,9 @@ async def test_a_banned_player_gets_a_notice_instead_of_a_game(game, phones):
     ada = await game.person("Ada")
     await ada.says("/start")
     runner = game.app.watched.miniapp.services.runner
-    await game.app.store.transact(lambda tx: access.ban(tx, ada.id, runner.rules.mark(ada.id), game.clock()))
+    await game.app.store.transact(
+        lambda tx: access.ban(tx, ada.id, runner.rules.hash_id(ada.id), game.clock())
+    )
 
     app = await phone.launches(screen="problem")
     await expect(app.title).to_have_text(message_text("app-banned-title"))

@@ -243,7 +243,7 @@ async def test_a_stream_ends_when_its_player_loses_access(game, api, watch, monk
     assert await forgotten.ends_with() == "forgotten"
 
     monkeypatch.setattr(hub, "POLL_INTERVAL_S", 0)
-    await store.transact(lambda tx: access.ban(tx, cy.id, runner.rules.mark(cy.id), game.clock()))
+    await store.transact(lambda tx: access.ban(tx, cy.id, runner.rules.hash_id(cy.id), game.clock()))
     await runner.load_gate()
     assert await banned.ends_with() == "banned"
 

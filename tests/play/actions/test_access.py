@@ -41,7 +41,7 @@ pytestmark = pytest.mark.slow
 
 
 async def ban(runner, actor):
-    await runner.store.transact(lambda tx: access.ban(tx, actor.id, runner.rules.mark(actor.id), T0))
+    await runner.store.transact(lambda tx: access.ban(tx, actor.id, runner.rules.hash_id(actor.id), T0))
     await runner.load_gate()
 
 

@@ -17,7 +17,7 @@ from codemojex.play.outbox import kinds, outbox
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.people import players, preferences
 from codemojex.play.people.players import Person
-from codemojex.play.people.pseudonyms import is_pseudonym, mark_of, new_pseudonym
+from codemojex.play.people.pseudonyms import hash_id, is_pseudonym, new_pseudonym
 from codemojex.play.privacy import forget as forget_
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.requests import PrivacyRequest, RequestKind
@@ -51,7 +51,7 @@ IDENTIFIERS = ("5000000777", "Zed", "Quux", "zedquux")
 async def _forget(store, person=ZED):
     def forget(tx):
         player = players.upsert_player(tx, person, LATER)
-        return forget_.forget(tx, player, mark_of(person.id, b"key"), LATER, mint, tz="UTC")
+        return forget_.forget(tx, player, hash_id(person.id, b"key"), LATER, mint, tz="UTC")
 
     return await store.transact(forget)
 
@@ -258,7 +258,7 @@ async def _request(store, kind, person=ZED):
         requests.ask(tx, PrivacyRequest(player.id, kind, "You are forgotten."), LATER)
 
     await store.transact(ask)
-    return PrivacyWorker(store, lambda _: None, lambda id: mark_of(id, b"key"), "UTC", lambda: LATER)
+    return PrivacyWorker(store, lambda _: None, lambda id: hash_id(id, b"key"), "UTC", lambda: LATER)
 
 
 @pytest.mark.slow
@@ -296,7 +296,7 @@ async def test_another_worker_resumes_an_interrupted_request(store):
     await first.once()
     assert len(await rows(store, schema.requests)) == 1
 
-    second = PrivacyWorker(store, lambda _: None, lambda id: mark_of(id, b"key"), "UTC", lambda: LATER)
+    second = PrivacyWorker(store, lambda _: None, lambda id: hash_id(id, b"key"), "UTC", lambda: LATER)
     await second.once()
 
     assert await rows(store, schema.requests) == []

@@ -16,7 +16,7 @@ from sqlalchemy import select
 
 from codemojex.play.people import access, decisions
 from codemojex.play.people.decisions import Ban, Deletion
-from codemojex.play.people.pseudonyms import mark_of
+from codemojex.play.people.pseudonyms import hash_id
 from codemojex.play.privacy import forget
 from codemojex.store import backups, deployment, revision, schema
 from codemojex.upkeep.decisions import file, keeper
@@ -265,7 +265,7 @@ async def test_an_unban_ends_every_earlier_ban_whatever_the_clock_showed(machine
 def ban_as_0_11(machine, id):
     with connected(url_of(machine)) as tx:
         tx.execute(schema.players.update().where(schema.players.c.id == id).values(banned_at=NOW))
-        tx.execute(schema.bans.insert().values(mark=mark_of(id, machine.token.encode()), banned_at=NOW))
+        tx.execute(schema.bans.insert().values(mark=hash_id(id, machine.token.encode()), banned_at=NOW))
 
 
 async def test_an_older_ban_gets_its_id_and_outlives_a_deletion_and_a_new_token(machine, game_of_three):
@@ -293,7 +293,7 @@ async def test_a_ban_that_0_11_lifted_stays_lifted(machine, game_of_three):
 
     with connected(url_of(machine)) as tx:  # this is all that its `unban` did after a rollback
         tx.execute(schema.players.update().values(banned_at=None))
-        is_marked = schema.bans.c.mark == mark_of(BO, machine.token.encode())
+        is_marked = schema.bans.c.mark == hash_id(BO, machine.token.encode())
         assert tx.execute(schema.bans.delete().where(is_marked)).rowcount == 1
         assert access.load_gate(tx).banned_ids == set()
 

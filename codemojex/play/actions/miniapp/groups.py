@@ -27,13 +27,13 @@ def find(ctx: Context, token: str) -> tuple[ChatRef, Evidence] | None:
     group = None if link is None else group_links.find_group(ctx.tx, *link)
     if link is None or group is None:
         return None
-    return group, sightings.find_evidence(ctx.tx, ctx.rules.mark(ctx.actor.id), group.id, link[0], ctx.now)
+    return group, sightings.find_evidence(ctx.tx, ctx.rules.hash_id(ctx.actor.id), group.id, link[0], ctx.now)
 
 
 @action(cost=(), touches=Touches.PLAYER)
 def record_presence(ctx: Context, group_id: int, presence: Presence) -> None:
     """Store Telegram's answer about the actor's membership of a group."""
-    sightings.record(ctx.tx, [Sighting(ctx.rules.mark(ctx.actor.id), group_id, presence)], {}, ctx.now)
+    sightings.record(ctx.tx, [Sighting(ctx.rules.hash_id(ctx.actor.id), group_id, presence)], {}, ctx.now)
     ctx.announce(*contestants.observe(ctx.tx, ctx.rules.mint, ctx.now, {(ctx.actor.id, group_id): presence}))
 
 

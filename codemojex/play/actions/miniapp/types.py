@@ -3,7 +3,7 @@
 from codemojex.game.notes import Notes
 from codemojex.play.actions.miniapp.games import Entered
 from codemojex.play.daily.reminders import Reminder
-from codemojex.play.daily.streaks import Mark
+from codemojex.play.daily.streaks import DayState
 from codemojex.play.friends.rivalries import RivalStanding
 from codemojex.play.views.leaderboards import Leader, LeaderBoard
 from codemojex.play.views.miniapp.snapshots import (
@@ -20,13 +20,13 @@ from codemojex.play.views.points import PointsBoard, PointsRow
 
 __all__ = [
     "DailyResult",
+    "DayState",
     "Duel",
     "Ending",
     "Entered",
     "GameSnapshot",
     "Leader",
     "LeaderBoard",
-    "Mark",
     "Notes",
     "PointsBoard",
     "PointsRow",

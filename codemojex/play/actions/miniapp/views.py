@@ -15,7 +15,7 @@ from codemojex.play.actions.records import Leaders
 from codemojex.play.context import Actor, Context, Session
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import streaks
-from codemojex.play.daily.streaks import Mark
+from codemojex.play.daily.streaks import DayState
 from codemojex.play.people import preferences
 from codemojex.play.views import stats as stats_view
 from codemojex.play.views.leaderboards import Period
@@ -46,7 +46,7 @@ class AppStats:
     distribution: Sequence[tuple[int, int]]
     games_until_rated: int
     today: str
-    calendar: Sequence[Mark]
+    calendar: Sequence[DayState]
     levels: Sequence[LevelStats]
 
 
@@ -102,5 +102,5 @@ def _as_app_stats(view: StatsView, today: str, calendar: str) -> AppStats:
         levels=view.levels,
         games_until_rated=view.games_until_ranked,
         today=today,
-        calendar=[Mark(mark) for mark in calendar],
+        calendar=[DayState(state) for state in calendar],
     )

@@ -139,7 +139,7 @@ async def test_a_batch_answers_each_person_as_if_they_were_alone(app, mixed_crow
 @pytest.mark.parametrize("action", [views.session, games.daily, friends.overview, views.stats])
 async def test_a_banned_person_in_a_batch_is_refused_alone(app, action):
     await app.solo(BO)
-    await app.store.transact(lambda tx: access.ban(tx, BO.id, app.runner.rules.mark(BO.id), T0))
+    await app.store.transact(lambda tx: access.ban(tx, BO.id, app.runner.rules.hash_id(BO.id), T0))
     await app.runner.load_gate()
     results = await together(app, [ADA, BO, CY], action)
     assert [isinstance(each, Exception) for each in results] == [False, True, False]

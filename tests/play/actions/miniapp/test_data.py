@@ -74,7 +74,7 @@ async def test_app_data_is_exported_and_forgotten(app):
     _, daily = await populate(app)
 
     exported = (await app.store.read(lambda tx: export(tx, ADA.id))).rows
-    mark = app.runner.rules.mark(ADA.id)
+    mark = app.runner.rules.hash_id(ADA.id)
     await app.store.transact(
         lambda tx: forget.forget(tx, players.known_player(tx, ADA.id), mark, T0, emq.mint, tz="UTC")
     )

@@ -102,7 +102,7 @@ async def test_a_key_that_reaches_two_processes_at_once_admits_one_guess(crowd, 
 
 async def test_a_batch_judges_each_guess_on_its_own(app):
     game_id = await app.solo()
-    await app.store.transact(lambda tx: access.ban(tx, CY.id, app.runner.rules.mark(CY.id), T0))
+    await app.store.transact(lambda tx: access.ban(tx, CY.id, app.runner.rules.hash_id(CY.id), T0))
     batch = [
         AppGuess(ADA, game_id, "one", NEAR[:3]),
         AppGuess(ADA, game_id, "one", NEAR),

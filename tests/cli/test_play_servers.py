@@ -8,7 +8,7 @@ import pytest
 
 from codemojex.concurrency import runtime
 from codemojex.config.settings import read_settings
-from codemojex.local.play_isolation import isolation_overrides
+from codemojex.local.play_servers import server_overrides
 from codemojex.process.connections import read_database_usage
 from codemojex.store import deployment
 from codemojex.store.usage import Usage
@@ -58,8 +58,8 @@ async def test_play_uses_separate_queues_if_a_bot_uses_the_default_database(shor
     exported = read_settings(
         _env_file=None, codemojex_home=short_folder, database_url=None, redis_url="redis://127.0.0.1:1"
     )
-    assert await isolation_overrides(exported) == {}
+    assert await server_overrides(exported) == {}
 
     shutil.copy(old_database, short_folder / "codemojex.sqlite3")
 
-    assert await isolation_overrides(exported) == {"guess_queue": "play.cm", "notify_queue": "play.cm.notify"}
+    assert await server_overrides(exported) == {"guess_queue": "play.cm", "notify_queue": "play.cm.notify"}

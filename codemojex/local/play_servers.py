@@ -1,4 +1,4 @@
-"""Isolate `codemojex play` from a real bot whose server URLs may be set in the environment."""
+"""Keep `codemojex play` off the servers of a real bot, whose URLs may be set in the environment."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from codemojex.process.queue_owners import ForeignQueue
 from codemojex.store.urls import database_url, display_url
 
 
-async def isolation_overrides(env_settings: Settings) -> dict[str, str]:
+async def server_overrides(env_settings: Settings) -> dict[str, str]:
     """Return the settings that a local game must override so that it does not take a real bot's jobs.
 
     Raises:
