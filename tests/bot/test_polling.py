@@ -302,12 +302,12 @@ async def test_poller_backs_off_when_the_offset_does_not_advance(monkeypatch):
     source = RepeatingSource()
     poller = Poller(source, FakeIntake())  # type: ignore[arg-type]
 
-    async def rest(_: asyncio.Event, seconds: float) -> None:
+    async def rest(seconds: float) -> None:
         pauses.append(seconds)
         if len(pauses) == 9:
             poller.stop()
 
-    monkeypatch.setattr(polling, "sleep_unless_stopped", rest)
+    monkeypatch.setattr(poller, "_sleep", rest)
 
     with capture_logs() as logs:
         await asyncio.wait_for(poller.run(), 60)

@@ -114,7 +114,7 @@ async def test_relay_without_subscribers_pauses_and_buffers_new_topics(valkey_ur
         paused.set()
         await resume.wait()
 
-    monkeypatch.setattr(change_relay, "sleep_unless_stopped", pause)
+    monkeypatch.setattr(change_relay.ChangeRelay, "_sleep", pause)
     async with process(valkey_url, queue) as worker:  # its own subscription does not count
         assert await worker.next() == SUBSCRIBED
         worker.relay.add([game(1)])
