@@ -189,13 +189,13 @@ async def test_a_report_that_fails_is_logged_and_the_next_is_made(jobs, finished
         monkeypatch.setattr(handler, "load", load)
         raise emq.NotSent("the server is down")
 
-    from emq.django import handler
+    from emq.django import project_workload
 
-    load = handler.load
+    load = project_workload.load
     for _ in range(2):
         enqueue(crashed, jobs, attempts=1)
         await crash(jobs)
-    monkeypatch.setattr(handler, "load", fail_once)
+    monkeypatch.setattr(project_workload, "load", fail_once)
 
     await emq.Worker(jobs, django_handler()).run(until_empty=True)
 
