@@ -367,7 +367,9 @@ class Dispatcher:
             slot.task.set_name(f"emq-{call.claim.id}")
             self.slots.decimals.renew()
             context = copy_context()
-            self._end_call(slot, await (self._drive if call.is_blocking else self._begin)(slot, call))
+            # A thread gains nothing by driving one call if it must give the slot back for the next.
+            is_driven = call.is_blocking and self._is_next_blocking()
+            self._end_call(slot, await (self._drive if is_driven else self._begin)(slot, call))
             if (
                 slot.task.cancelling()
                 or slot.threads
@@ -379,14 +381,19 @@ class Dispatcher:
                 self.slots.decimals.look()  # otherwise every call that uses decimals would end its task
                 return
 
-    def _start_next(self, slot: Slot, only_blocking: bool = False) -> Call | None:
+    def _is_next_blocking(self) -> bool:
+        """Return false if the first waiting call needs the event loop. Thread-safe."""
+        try:
+            return self._waiting_calls[0].is_blocking
+        except IndexError:
+            return True
+
+    def _start_next(self, slot: Slot) -> Call | None:
         """Give the slot to the next waiting call and return it, or ``None`` if there is none to start. Thread-safe.
 
         If the call has waited too long, as when an earlier handler blocked the loop, release all waiting jobs instead.
         """
         try:
-            if only_blocking and not self._waiting_calls[0].is_blocking:
-                return None
             call = self._waiting_calls.popleft()
         except IndexError:
             return None
@@ -411,7 +418,7 @@ class Dispatcher:
         self._settle(self._call_by_slot.pop(slot), outcomes)
         if self.slots.has_waiting_work:  # those calls are earlier in the queue
             return None
-        return self._start_next(slot, only_blocking=True)
+        return self._start_next(slot) if self._is_next_blocking() else None
 
     def _begin(self, slot: Slot, call: Call) -> Coroutine[Any, Any, Outcomes]:
         """Return the coroutine of a call, for the slot's task or its thread to step."""

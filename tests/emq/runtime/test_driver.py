@@ -134,15 +134,15 @@ async def test_every_kind_of_task_shares_a_queue_in_order(app, jobs, concurrency
 
     await worker.run(until_empty=True)
 
-    expected = [(number, task is driven) for number, task in enumerate(tasks)]
-    assert (runs if concurrency == 1 else sorted(runs)) == expected
+    numbers = [number for number, _ in runs]
+    assert (numbers if concurrency == 1 else sorted(numbers)) == [*range(300)]
+    assert {tasks[number] for number, is_driven in runs if is_driven} == {driven}
     assert worker.stats.completed == sum(worker.stats.task_runs.values()) == 300
 
 
 async def test_a_thread_that_takes_an_async_call_by_mistake_passes_it_to_the_loop(app, jobs, monkeypatch):
     """Another thread can take the blocking call that this one has just seen at the head of the line."""
-    start_next = dispatcher.Dispatcher._start_next
-    monkeypatch.setattr(dispatcher.Dispatcher, "_start_next", lambda self, slot, **_: start_next(self, slot))
+    monkeypatch.setattr(dispatcher.Dispatcher, "_is_next_blocking", lambda _: True)
     script, loops = Script(app, jobs), []
 
     @app.task(queue=jobs.name, attempts=1)
