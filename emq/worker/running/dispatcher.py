@@ -55,7 +55,7 @@ SLOW_CLAIM_S = 0.8
 excess is deducted from that time, because the job may have been cancelled while the reply was delayed.
 """
 
-BRIEF_CALL_S = 0.0002
+BRIEF_CALL_S = 0.00005
 """One thread finishes blocking calls that are shorter than this sooner than several, which would take turns."""
 
 SLOW_CALL_S = 0.001
