@@ -52,7 +52,7 @@ class Arguments:
     """Encodes the arguments of a task's function, and calls the function with the decoded ones.
 
     Args:
-        mark: the text of the `emq.queue.deaths.Mark` of a task with ``on_dead``.
+        hook_address: the text of the `emq.queue.deaths.HookAddress` of a task with ``on_dead``.
 
     Attributes:
         parameters: the parameters that a caller passes, with their decoders.
@@ -62,11 +62,13 @@ class Arguments:
         MalformedArgument: an annotation cannot be resolved or is not supported.
     """
 
-    def __init__(self, function: Callable[..., object], name: str, strict: bool, mark: str = "") -> None:
+    def __init__(
+        self, function: Callable[..., object], name: str, strict: bool, hook_address: str = ""
+    ) -> None:
         self._function = function
         self._name = name
-        mark_member = f'"on_dead":{dumps(mark)},' if mark else ""
-        self._payload_prefix = f'{{"task":{dumps(name)},{mark_member}"arguments":{{'
+        hook_member = f'"on_dead":{dumps(hook_address)},' if hook_address else ""
+        self._payload_prefix = f'{{"task":{dumps(name)},{hook_member}"arguments":{{'
         self._full_signature = signature(function)
         self._codecs: dict[str, Codec] = {}
         self.job_parameters: list[str] = []

@@ -121,7 +121,7 @@ class TaskDefinition(Generic[CallParams, EnqueueParams, R]):
     @cached_property
     def arguments(self) -> Arguments:
         """The object that encodes and decodes the task's arguments."""
-        return Arguments(self.enqueued_as, self.name, self.strict, self.options.mark)
+        return Arguments(self.enqueued_as, self.name, self.strict, self.options.hook_address)
 
     @cached_property
     def returns(self) -> Returns:

@@ -10,7 +10,7 @@ from ..durations import Duration, optional_ms, to_ms
 from ..errors import MalformedArgument
 from ..queue.completed_job import HISTORY_BYTES, MIN_HISTORY_BYTES
 from ..queue.cron import require_cron
-from ..queue.deaths import Mark
+from ..queue.deaths import HookAddress
 from ..queue.declarations import Declaration, Limit, Rate, Schedule
 from ..queue.lane_names import limited_lane
 from ..queue.priorities import APP_RANKS, priority_lane
@@ -104,12 +104,12 @@ class TaskOptions:
         return bool(self.cron or self.every_ms)
 
     @property
-    def mark(self) -> str:
+    def hook_address(self) -> str:
         """The text by which the task's jobs name their ``on_dead`` task, or an empty string."""
         if self.on_dead is None:
             return ""
         hook: TaskOptions = self.on_dead.options
-        return str(Mark(hook.queue, hook.lane or "", hook.name, hook.mark))
+        return str(HookAddress(hook.queue, hook.lane or "", hook.name, hook.hook_address))
 
     def discarded_by(self, later: TaskOptions) -> list[str]:
         """Return the names of the options that are lost if ``later`` replaces these, in alphabetical order."""

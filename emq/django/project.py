@@ -1,6 +1,6 @@
 """The stamp of a Django project's jobs.
 
-It has two marks, and a job is foreign only if both differ from the worker's. The first is the time of the database's
+It has two digests, and a job is foreign only if both differ from the worker's. The first is the time of the database's
 first migration. It survives a new ``SECRET_KEY``, other settings and another name for the database. The second comes
 from the key and the database's address. It survives when the database is created again.
 """
@@ -78,10 +78,10 @@ def _read_stamp() -> str:
     # Only the seconds and their fraction count, because the rest of the text depends on the connection's time zone.
     seconds = str(first_migration)[17:].partition("+")[0].partition("-")[0]
     address = [str(database.settings_dict[name]) for name in ("NAME", "HOST", "PORT")]
-    return f"django:{_mark(seconds, 'emq')}:{_mark(str(address), settings.SECRET_KEY)}"
+    return f"django:{_digest(seconds, 'emq')}:{_digest(str(address), settings.SECRET_KEY)}"
 
 
-def _mark(text: str, secret: str) -> str:
+def _digest(text: str, secret: str) -> str:
     return str(salted_hmac("emq.project", text, secret, algorithm="sha256").hexdigest()[:8])
 
 

@@ -1,8 +1,8 @@
 """Enqueues the hooks of dead jobs. A hook is the task that another task names in its ``on_dead`` option.
 
 A Lua script can dead-letter a job that no worker is running, such as a parent whose child has failed. The script does
-not know the task's options, so the job's payload names the hook in its ``on_dead`` member, which is called the mark.
-A script that dead-letters a job with a mark stores a copy of the payload as a record of the death; see
+not know the task's options, so the job's payload names the hook in its ``on_dead`` member, as a `HookAddress`.
+A script that dead-letters a job with that member stores a copy of the payload as a record of the death; see
 lua/shared/death.lua. An app's workers read these records later, and enqueue the hooks.
 """
 
@@ -27,31 +27,31 @@ BATCH_BYTES = 1_000_000
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
-class Mark(NamedTuple):
+class HookAddress(NamedTuple):
     """Everything that a worker needs to enqueue a hook, even if the hook's task is not defined in that worker.
 
     Attributes:
         lane: the lane in which the hook's jobs wait if the hook has a priority or a limit; otherwise an empty string.
-        own_mark: if the hook has an ``on_dead`` option itself, the text of the mark that names that second hook.
+        own_hook: if the hook has an ``on_dead`` option itself, the text of the address that names that second hook.
     """
 
     queue: str
     lane: str
     task: str
-    own_mark: str
+    own_hook: str
 
     def __str__(self) -> str:
-        return f"{self.queue}/{self.lane}/{self.task}\n{self.own_mark}".rstrip("\n")
+        return f"{self.queue}/{self.lane}/{self.task}\n{self.own_hook}".rstrip("\n")
 
     @classmethod
-    def parse(cls, text: str) -> Mark:
-        """Parse the text of a mark, which is ``queue/lane/task``, followed by any ``own_mark`` on the next lines.
+    def parse(cls, text: str) -> HookAddress:
+        """Parse the text of an address, which is ``queue/lane/task``, followed by any ``own_hook`` on the next lines.
 
         The task's name may contain a slash, but the queue and the lane cannot. None of the three contains a line break.
         """
-        line, _, own_mark = text.partition("\n")
+        line, _, own_hook = text.partition("\n")
         queue, lane, task = line.split("/", 2)
-        return cls(queue, lane, task, own_mark)
+        return cls(queue, lane, task, own_hook)
 
 
 class Hook(NamedTuple):
@@ -113,12 +113,12 @@ def _read_hook(id: str, payload: bytes) -> Hook | None:
     """Return the job that runs the hook named in a dead job's payload, or ``None`` if that payload is malformed."""
     try:
         call = json.loads(payload)
-        mark = Mark.parse(call["on_dead"])
-        Keyspace(mark.queue)
-        hook = {"task": mark.task, "on_dead": mark.own_mark} if mark.own_mark else {"task": mark.task}
+        address = HookAddress.parse(call["on_dead"])
+        Keyspace(address.queue)
+        hook = {"task": address.task} | ({"on_dead": address.own_hook} if address.own_hook else {})
         hook |= {name: call[name] for name in ("arguments", "details", "project", "trace") if name in call}
         text = json.dumps(hook, ensure_ascii=False, separators=(",", ":")).encode()
-        return Hook(mark.queue, id, text, mark.lane and gate_group(mark.lane))
+        return Hook(address.queue, id, text, address.lane and gate_group(address.lane))
     except (ValueError, LookupError, AttributeError, RecursionError) as error:
         log.error(
             "a dead job's payload has a malformed on_dead member, so no hook runs: %.200s",

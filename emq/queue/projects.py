@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 
 from ..connection.resp import checked, pairs
 from ..keys import Keyspace
-from ..support.stamps import marks_of
+from ..support.stamps import digests_of
 from .queue import Queue
 
 ANY_PROJECT_VARIABLE = "EMQ_ANY_PROJECT"
@@ -31,14 +31,14 @@ class Project:
         """Return whether work with this stamp is this project's. Work without a stamp is every project's."""
         if not stamp or not (own := self.stamps()) or stamp in own:
             return True
-        has_common_mark = any(mark in marks_of(each) for each in own for mark in marks_of(stamp))
-        return has_common_mark or os.environ.get(ANY_PROJECT_VARIABLE) == "1"
+        has_common_digest = any(digest in digests_of(each) for each in own for digest in digests_of(stamp))
+        return has_common_digest or os.environ.get(ANY_PROJECT_VARIABLE) == "1"
 
 
 class ScheduleNames:
     """Gives each project its own repeat for a schedule that several of them declare in one queue.
 
-    The first project keeps the plain name, and a later one gets ``NAME@MARK``. If every name had a suffix, a schedule
+    The first project keeps the plain name, and a later one gets ``NAME@DIGEST``. If every name had a suffix, a schedule
     would fire twice beside a worker of the previous release, which gives the first project the plain name. The server
     records each name's owner.
     """
@@ -67,8 +67,8 @@ class ScheduleNames:
             owners = await self._request(unowned)
         for name, stamp in stamps.items():
             if not self._project.owns(owners.get(chosen[name], "")):
-                chosen[name] = f"{name}@{marks_of(stamp)[0]}"
-        # A Django project's marks can change one after the other, so the record must follow each change.
+                chosen[name] = f"{name}@{digests_of(stamp)[0]}"
+        # A Django project's digests can change one after the other, so the record must follow each change.
         if changed := [name for name in stamps if owners.get(chosen[name]) != stamps[name]]:
             fields = (word for name in changed for word in (chosen[name], stamps[name]))
             await self._conn.pipeline([("HSET", self._key, *fields)])

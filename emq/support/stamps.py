@@ -1,7 +1,7 @@
 """The stamp with which a task's payload names the project that enqueued it.
 
 An app's stamp is the name of the module that created the app, such as ``shop.tasks``. A Django project's stamp is
-``django:MARK:MARK``. The stamp is the last member of a payload, apart from a trace context.
+``django:DIGEST:DIGEST``. The stamp is the last member of a payload, apart from a trace context.
 """
 
 from __future__ import annotations
@@ -53,10 +53,10 @@ def _is_package(folder: Path) -> bool:
 
 
 def is_conclusive(stamp: str) -> bool:
-    """Return whether a stamp has marks, which say reliably whose job it is. A module's name does not."""
+    """Return whether a stamp has digests, which say reliably whose job it is. A module's name does not."""
     return ":" in stamp
 
 
-def marks_of(stamp: str) -> list[str]:
-    """Return the marks of a Django project, or an app's top-level package. One mark in common makes one project."""
+def digests_of(stamp: str) -> list[str]:
+    """Return the digests of a Django project, or an app's top-level package. One digest in common makes one project."""
     return stamp.split(":")[1:] or [stamp.partition(".")[0]]

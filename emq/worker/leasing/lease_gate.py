@@ -54,7 +54,7 @@ class LeaseGate(Helper):
         key, was_connected = Keyspace(self._queue).base, False
         while True:
             try:
-                await (await connect()).conn._ensure_connected(key)
+                await (await connect()).conn._ensure_connected(key)  # noqa: SLF001
             except Closed:
                 # The keeper has closed its connector in order to replace it. The next check uses the new one.
                 pass

@@ -42,7 +42,7 @@ class ServerRecords(JobRecords):
         self._lease_ms = lease_ms
         self._notes = NoteWriter()
         self._checkpoints = Batcher[Checkpoint, Reply](
-            partial(queue._store_checkpoints, lease_ms=lease_ms, marks=True)
+            partial(queue._store_checkpoints, lease_ms=lease_ms, marks=True)  # noqa: SLF001
         )
 
     @property

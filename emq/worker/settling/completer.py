@@ -191,7 +191,7 @@ class Completer(Helper):
         ids = [job.id for job in jobs]
         pairs = zip(ids, [job.token for job in jobs], strict=True)
         tasks, kept_ms = [job.lease.retention.task for job in jobs], self.remember_ms
-        answers = await answers_to(self._jobs._complete_many(pairs, None, kept_ms, kept_ms, tasks), len(jobs))
+        answers = await answers_to(self._jobs._complete_many(pairs, None, kept_ms, kept_ms, tasks), len(jobs))  # noqa: SLF001
         if answers.count(Settlement.COMPLETED) < len(jobs):
             return list(zip(map(Ending.done, jobs), answers, strict=True))
         self.counts["completed"] += len(jobs)

@@ -159,7 +159,7 @@ class _CompleteAndKeep:
     async def __call__(self, jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answer]:
         tasks = [b"" if ending.lease is None else ending.lease.retention.task for ending in endings]
         records = [ending.record for ending in endings]
-        return await jobs._complete_many(
+        return await jobs._complete_many(  # noqa: SLF001
             endings, _results_of(endings), self.result_ms, self.id_ms, tasks, records if any(records) else ()
         )
 

@@ -326,7 +326,7 @@ class Maintenance(Helper):
 
     async def _promote(self, is_tick: bool = False) -> int:
         """Promote a batch of due jobs, fire the due repeats, and record the next due time. Return the batch's size."""
-        request = self._jobs._promote_once()
+        request = self._jobs._promote_once()  # noqa: SLF001
         # Without a reply, assume that a repeat is due.
         promoted_count, _, job_ms, repeat_ms = await self._attempt(_PROMOTING, request) or [0, 0, -1, 0]
         self.promoted, self._has_due_jobs = self.promoted + promoted_count, job_ms == 0
@@ -334,7 +334,7 @@ class Maintenance(Helper):
             self._retries.succeeded(_FIRING)  # another worker has fired them
         elif self._retries.is_failing(_FIRING) and not is_tick:
             repeat_ms = -1  # only ticks try again, so that due jobs do not wait for each attempt
-        elif not await self._attempt(_FIRING, self._repeats._fire(self._task_lanes)):
+        elif not await self._attempt(_FIRING, self._repeats._fire(self._task_lanes)):  # noqa: SLF001
             repeat_ms = -1  # this worker cannot fire the due repeat; the next tick checks again
         # Copy the repeats again as soon as one may have fired, here or in another worker. If the server lost its data
         # before the next tick, the old copy would restore that occurrence, and it would run twice.

@@ -10,13 +10,13 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from emq.queue import deaths
-from emq.queue.deaths import Mark, enqueue_hooks, take_deaths
+from emq.queue.deaths import HookAddress, enqueue_hooks, take_deaths
 from emq.queue.tick import read_needs
 from tests.emq.conformance.steps import claimed, die
 
 
 def marked(hook_queue: emq.Queue, number: int = 1, lane: str = "", task: str = "export") -> tuple[str, str]:
-    mark = str(Mark(hook_queue.name, lane, "export/failed", ""))
+    mark = str(HookAddress(hook_queue.name, lane, "export/failed", ""))
     call = {"task": task, "on_dead": mark, "arguments": {"number": number}}
     return emq.mint("JOB"), json.dumps(call, separators=(",", ":"))
 

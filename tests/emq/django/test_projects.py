@@ -17,7 +17,7 @@ from sqlalchemy import make_url
 import emq
 from codemojex.testing.servers import conninfo
 from emq.keys import Keyspace
-from emq.support.stamps import marks_of, read_stamp
+from emq.support.stamps import digests_of, read_stamp
 
 pytestmark = pytest.mark.slow
 
@@ -145,7 +145,7 @@ def test_mark_of_a_postgres_database_survives_other_settings(
     )
     worker = site.script(broken + PRINT_STAMP, SITE_ZONE="Asia/Kathmandu")
 
-    assert [a == b for a, b in zip(marks_of(web), marks_of(worker), strict=True)] == [True, False]
+    assert [a == b for a, b in zip(digests_of(web), digests_of(worker), strict=True)] == [True, False]
 
 
 def test_jobs_have_no_stamp_until_the_database_can_be_read(tmp_path: Path, emq_server: str) -> None:
