@@ -23,7 +23,7 @@ from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from tests.play.makers import WRONG
-from tests.support.intake import ADA, BO, CY, FRUIT, person
+from tests.support.intake import ADA, BO, CY, FRUIT, SECRET, person
 from tests.support.statements import dump_tables, restore_tables, rows
 
 DI, ED, STRANGER = CY + 1, CY + 2, CY + 3
@@ -229,3 +229,44 @@ async def test_any_division_into_batches_equals_one_request_at_a_time(harness, s
     for outcome in batched:
         for name in ("refusals in chat", *one_at_a_time):
             assert outcome[name] == one_at_a_time[name], name
+
+
+# -- Orders that random scripts seldom reach -------------------------------------------------------
+
+
+async def _open_room(harness, *guests):
+    """Have Ada open a friends' room, and return its code."""
+    await harness.private(ADA, "/invite")
+    [room] = await rows(harness.store, schema.rooms, kind="link")
+    for id in guests:
+        await harness.private(id, f"/join {room.code}")
+    return room.code
+
+
+@pytest.mark.parametrize("chat", [None, FRUIT], ids=["room", "group"])
+async def test_a_guess_does_not_overtake_a_button_that_ends_its_game(harness, chat):
+    await _open_room(harness, BO)
+    await harness.take(harness.message(ADA, "/new", chat), harness.message(ADA, SECRET, chat))
+    batch = [harness.callback(ADA, "/stats", chat), harness.message(BO, WRONG[0], chat)]
+
+    await harness.take(*batch)
+
+    assert await harness.outcomes(batch) == ["handled", "refused"]
+
+
+async def test_a_join_that_has_to_wait_is_not_overtaken_by_the_rooms_last_member(harness):
+    code = await _open_room(harness)
+    batch = [harness.message(BO, text) for text in ("/help", "/help", f"/join {code}")]
+
+    await harness.take(*batch, harness.message(ADA, "/leave"))
+
+    assert await harness.outcomes(batch) == ["handled"] * 3
+
+
+async def test_a_command_after_a_join_sees_the_unscored_win_in_the_new_room(harness):
+    code = await _open_room(harness)
+    await harness.private(ADA, "/new", SECRET)
+
+    await harness.private(BO, f"/join {code}", "/new")
+
+    assert [game.state == "open" for game in await harness.games()] == [False, True]
