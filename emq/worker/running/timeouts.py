@@ -46,7 +46,7 @@ class Timeouts:
         """Time out the calls that are late, and set the timer for the next check."""
         wait_s = self._shortest_s
         for call in self._running():
-            if call.override is None and not call.is_cancelled:  # it has started, and nothing has ended it
+            if not call.is_cancelled:  # that is also true while the call is held back
                 if (left_s := call.time_left_s) > 0:
                     wait_s = min(wait_s, left_s)
                 else:
