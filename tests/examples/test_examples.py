@@ -160,7 +160,7 @@ def test_django_project_passes_its_own_tests(shop: Shell) -> None:
     plugins = ("-p", "pytest_django.plugin", "-p", "pytest_asyncio.plugin")
 
     assert (
-        "5 passed"
+        "6 passed"
         in shop.run("-W", "error::DeprecationWarning:pytest_asyncio.plugin", "-m", "pytest", *plugins)[-1]
     )
 

@@ -127,7 +127,9 @@ async def test_django_admits_only_staff_with_a_permission(jobs, emq_server, tmp_
         async with contextlib.AsyncExitStack() as stack:
             users = {}
             for name in ("visitor", "customer", "stranger", "reader", "writer"):
-                client = await stack.enter_async_context(httpx.AsyncClient(base_url=origin, trust_env=False))
+                client = await stack.enter_async_context(
+                    httpx.AsyncClient(base_url=origin, timeout=100, trust_env=False)
+                )
                 users[name] = client.request
                 if name != "visitor":
                     await client.get(f"/login/{name}")

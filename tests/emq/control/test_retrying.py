@@ -12,7 +12,7 @@ import emq
 from emq import console
 from emq.console.pages.queues import LIST_TABS
 from emq.console.routing import Failed
-from emq.queue import lane_lookup
+from emq.queue import lane_lookup, task_jobs
 from emq.queue.declarations import Declarations, Schedule
 from emq.queue.search import extract_job_id
 from tests.emq.control.command import lines
@@ -62,6 +62,17 @@ async def test_removing_a_lanes_retries_keeps_its_other_jobs(site, jobs):
     assert message == "Removed 3 jobs in lane acme."
     assert await jobs.admin.states([*acme, *bolt, waiting]) == [*["cancelled"] * 3, "scheduled", "pending"]
     assert (await jobs.admin.counts()).scheduled == 201
+
+
+async def test_a_retry_that_has_become_due_is_not_removed_as_a_retry(site, jobs):
+    due, _ = await retry_in(jobs, "acme", "acme")
+    path = f"queue/{jobs.name}/retrying"
+    shown = dict(forms(await get(site, path)))["Remove 2"]
+    await task_jobs.retry_now(jobs, [due])
+    await jobs.lanes.promote()
+
+    assert isinstance(await press(site, path, "remove-task", **shown), Failed)
+    assert await jobs.admin.state(due) == "pending"
 
 
 async def test_the_commands_list_count_retry_and_remove_by_lane(emq_, jobs):

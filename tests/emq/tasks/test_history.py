@@ -178,7 +178,7 @@ async def test_any_worker_of_the_queue_deletes_expired_records(app, jobs, send, 
 
 async def test_a_worker_never_trims_a_queue_without_a_history(app, jobs, monkeypatch):
     trims = []
-    monkeypatch.setattr("emq.queue.completed.CompletedJobs.trim", trims.append)
+    monkeypatch.setattr("emq.queue.completed.CompletedJobs.trim", lambda _: trims.append(1))
     await app.task(queue=jobs.name, name="plain")(lambda: None).using(delay=0.05).aenqueue()
 
     async with running(emq.Worker(jobs, emq.tasks(app), options=emq.WorkerOptions(beat_ms=10))):
