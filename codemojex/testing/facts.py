@@ -8,9 +8,9 @@ from datetime import datetime
 from functools import cache
 from itertools import compress
 
-from sqlalchemy import BigInteger, ColumnElement, Connection, String, bindparam, exists, func, or_, select
+from sqlalchemy import BigInteger, ColumnElement, Connection, String, bindparam, exists, or_, select
 
-from codemojex.store.predicates import is_crack, is_waiting
+from codemojex.store.predicates import is_waiting
 from codemojex.store.schema import (
     AnySelect,
     cards,
@@ -131,25 +131,6 @@ def finishes_of(tx: Connection, game_id: int) -> list[StoredFinish]:
 def any_unqueued(tx: Connection) -> bool:
     """Return whether any guess that awaits scoring has not been marked as enqueued."""
     return tx.execute(select(exists().where(is_waiting(), guesses.c.enqueued_at.is_(None)))).scalar_one()
-
-
-def crackers_of(tx: Connection) -> set[tuple[int, int]]:
-    """Return (player id, game id) for every correct guess."""
-    query = select(guesses.c.player_id, guesses.c.game_id).join(games, games.c.id == guesses.c.game_id)
-    return {(row.player_id, row.game_id) for row in tx.execute(query.where(is_crack()))}
-
-
-def finishers_of(tx: Connection) -> set[tuple[int, int]]:
-    """Return (player id, game id) for each player who cracked a game or used all guesses in a daily puzzle."""
-    out_of_guesses = (rooms.c.day.is_not(None)) & (func.count(guesses.c.points) >= games.c.guess_limit)
-    query = (
-        select(guesses.c.player_id, guesses.c.game_id)
-        .join(games, games.c.id == guesses.c.game_id)
-        .join(rooms, rooms.c.id == games.c.room_id)
-        .group_by(guesses.c.player_id, guesses.c.game_id, games.c.guess_limit, rooms.c.day)
-        .having(or_(func.count().filter(is_crack()) > 0, out_of_guesses))
-    )
-    return {(row.player_id, row.game_id) for row in tx.execute(query)}
 
 
 def guess_times(tx: Connection) -> dict[tuple[int, int, str], datetime]:
