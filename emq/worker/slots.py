@@ -101,7 +101,7 @@ class Slot:
         for thread_id, innermost in sys._current_frames().items():
             if _slot_by_thread_id.get(thread_id) is self:
                 frames = itertools.takewhile(
-                    lambda entry: entry[0].f_code is not _run_in_slot.__code__,
+                    lambda entry: entry[0].f_code not in (_run_in_slot.__code__, run_blocking.__code__),
                     traceback.walk_stack(innermost),
                 )
                 lines += ["In its thread:\n", *traceback.StackSummary.extract(reversed([*frames])).format()]

@@ -20,6 +20,11 @@ from ..claiming.call import Call
 from ..handlers import Outcomes
 from ..slots import Slot, after_threads
 
+CALLS_PER_SLOT = 4
+"""A series has at most this many calls for each of the worker's slots. Brief calls would otherwise keep the interpreter
+lock from the event loop, which must send their outcomes before a crash repeats them, and must notice a stop signal.
+"""
+
 Work = Coroutine[Any, Any, Outcomes]
 
 
@@ -69,18 +74,18 @@ class Driver:
         slot, call = self._slot, first
         slot.is_driven = True
         try:
-            while True:
+            for calls_left in reversed(range(CALLS_PER_SLOT * slot.pool.size)):
                 context = self._context.copy()
                 if (outcomes := context.run(self._step, context, call)) is None:
-                    return {}
+                    break
                 with self._lock:
-                    if (
-                        self._is_recalled or slot.threads > 1
-                    ):  # the loop accounts for a thread that is left behind
+                    # If the call has left another thread behind, the loop must account for that.
+                    if self._is_recalled or not calls_left or slot.threads > 1:
                         return outcomes
                     if (following := self._advance(slot, outcomes)) is None:
-                        return {}
+                        break
                 call = following
+            return {}
         finally:
             slot.is_driven = False
 

@@ -16,7 +16,7 @@ import emq
 from emq.opentelemetry import trace_jobs
 from emq.worker import interruptions
 from emq.worker.running import dispatcher
-from emq.worker.running.driver import Driver
+from emq.worker.running.driver import CALLS_PER_SLOT, Driver
 from emq.worker.slots import current_slot
 from tests.emq.runtime.conftest import TIMEOUT_MS
 from tests.support.log_events import records
@@ -37,6 +37,14 @@ def brief_calls(always_prefetch, monkeypatch):
     monkeypatch.setattr("emq.worker.claiming.prefetch.Prefetch.calls", lambda *_: 400)
     monkeypatch.setattr("emq.worker.claiming.prefetch.Prefetch.record_call", lambda *_: None)
     monkeypatch.setattr(dispatcher, "BRIEF_CALL_S", float("inf"))
+
+
+@pytest.fixture(autouse=True)
+def no_internal_error(caplog):
+    yield
+    assert "emq.worker.internal_error" not in [
+        vars(each).get("event_key") for each in caplog.get_records("call")
+    ]
 
 
 class Script:
@@ -224,7 +232,9 @@ async def test_a_timeout_fails_only_the_job_that_the_thread_is_running(app, jobs
 
     assert await script.states() == ["completed", "completed", "scheduled", "completed", "completed"]
     (record,) = records(caplog, "emq.worker.timeout")
-    assert "in step" in record.getMessage()
+    thread_stack = record.getMessage().partition("In its thread")[2]
+    assert "in step" in thread_stack
+    assert "in _drive" not in thread_stack
 
 
 async def test_the_timer_fires_for_a_job_that_a_thread_has_started(app, jobs):
@@ -329,6 +339,21 @@ async def test_the_guard_sends_the_outcomes_of_threads_while_the_loop_is_blocked
         block_for(worker, 1)
         eventually(lambda: len(worker._completer._guard_answers) == 3)
         await until(lambda: worker.stats.completed == 3)
+
+
+@pytest.mark.parametrize("concurrency", [1, 2])
+async def test_a_thread_runs_only_a_few_jobs_before_the_loop_has_a_turn(app, jobs, concurrency, monkeypatch):
+    monkeypatch.setattr(dispatcher, "SLOW_CALL_S", 3_600)
+    script = Script(app, jobs, 0)
+    await script.enqueue(20)
+
+    async with running(script.worker(concurrency)) as worker:
+        await until(lambda: script.started)
+        (slot,) = worker._dispatcher._drivers  # one thread runs all brief calls
+        script.open()
+        eventually(lambda: not slot.is_driven)
+        assert len(script.started) == CALLS_PER_SLOT * concurrency
+        await until(lambda: worker.stats.completed == 20)
 
 
 async def test_a_worker_is_not_idle_while_a_thread_moves_a_call(app, jobs, monkeypatch):
