@@ -186,7 +186,7 @@ async def test_a_report_that_fails_is_logged_and_the_next_is_made(jobs, finished
     def crashed() -> None: ...
 
     async def fail_once(*args):
-        monkeypatch.setattr(handler, "load", load)
+        monkeypatch.setattr(project_workload, "load", load)
         raise emq.NotSent("the server is down")
 
     from emq.django import project_workload
