@@ -51,8 +51,12 @@ async def handler(job: emq.HeldJob) -> None:
 
 async def run_body(job: emq.HeldJob, body: str) -> None:
     """Do what a body says, and record the run in the journal."""
+    await finish_run(begin_run(job, body), job, body)
+
+
+def begin_run(job: emq.HeldJob, body: str) -> Run:
     cancelled, started_at = job.lease.cancelled, now()
-    kind, seconds, serial, padding = body.split(" ")
+    _, _, serial, padding = body.split(" ")
     run = Run(
         id=job.id,
         token=job.token,
@@ -68,6 +72,11 @@ async def run_body(job: emq.HeldJob, body: str) -> None:
         padding=len(padding),
     )
     record(run)
+    return run
+
+
+async def finish_run(run: Run, job: emq.HeldJob, body: str) -> None:
+    kind, seconds, _ = body.split(" ", 2)
     run.outcome = "interrupted"
     try:
         await _perform(job, Kind(kind), float(seconds))

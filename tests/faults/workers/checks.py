@@ -80,7 +80,7 @@ class History:
     def may_have_been_interrupted(self, job: Job) -> bool:
         """Return whether a job was dead-lettered so as not to run twice, for a reason that matches the journal."""
         if self.reasons[job.id] == INTERRUPTED_REASON:
-            return any(run.outcome == "interrupted" for run in self.runs_of[job.id])
+            return any(run.outcome == "interrupted" or run.was_cancelled for run in self.runs_of[job.id])
         return self.reasons[job.id] == LEASE_EXPIRED_REASON and self.leases_expired
 
     def _freed_at(self, run: Run) -> float:

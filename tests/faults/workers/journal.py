@@ -20,6 +20,7 @@ class Run:
         confirmed_at: when the worker sent the last claim or extension that the server granted before the start.
         cancelled_at_start: whether the worker knew of a cancellation when it started the job.
         outcome: ``done``, ``failed``, ``postponed`` or ``interrupted``; ``None`` if the process died first.
+        was_cancelled: whether the worker cancelled a def task, whose thread goes on regardless.
         service: the `emq work` command that the process belongs to.
         padding: the length of the filler in a large payload.
     """
@@ -39,6 +40,7 @@ class Run:
     ended_at: float | None = None
     held_at_end: bool = False
     outcome: str | None = None
+    was_cancelled: bool = False
 
 
 @cache

@@ -2,29 +2,53 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 from collections.abc import Sequence
+from contextvars import ContextVar
 
 import emq
 from emq.support.background import run_now
 from emq.worker.options import JobPolicy
 from emq.worker.workload import Workload
 from tests.faults.workers import hooks, releases
-from tests.faults.workers.app import CRASH_CODE, HOOKS_VARIABLE, TOO_OLD, Kind, handler, run_body
+from tests.faults.workers.app import (
+    CRASH_CODE,
+    HOOKS_VARIABLE,
+    TOO_OLD,
+    Kind,
+    begin_run,
+    finish_run,
+    handler,
+    run_body,
+)
+from tests.faults.workers.journal import Run, record
 
 _RELEASE = int(os.environ[releases.VARIABLE])
 _tasks = releases.workload(_RELEASE, run_body)
 
+
+_run = ContextVar[Run]("run")
 
 _LOOP_KINDS = {Kind.SLOW, Kind.BLOCKING, Kind.ENDLESS, Kind.HANGING, Kind.BLOCKED_LOOP, Kind.HELD_LOCK}
 
 
 @emq.App().task
 def plain(job: emq.SyncJob, body: str) -> None:
-    run_now(run_body(job, body))
+    run_now(finish_run(_run.get(), job, body))
 
 
 _plain_tasks = emq.tasks(plain)
+
+
+async def _run_plain(job: emq.HeldJob, body: str) -> object:
+    _run.set(run := begin_run(job, body))
+    try:
+        return await _plain_tasks.run(job._replace(payload=plain.payload(body).encode()))
+    except asyncio.CancelledError:
+        run.was_cancelled = True
+        record(run)
+        raise
 
 
 def _is_plain(payload: bytes) -> bool:
@@ -55,8 +79,7 @@ class MixedWorkload(Workload):
 
     async def run(self, job: emq.HeldJob) -> object:
         if _is_plain(job.payload):
-            call = plain.payload(hooks.unwrap(job.payload).decode())
-            return await _plain_tasks.run(job._replace(payload=call.encode()))
+            return await _run_plain(job, hooks.unwrap(job.payload).decode())
         is_task = hooks.unwrap(job.payload).startswith(b"{")
         return await (_tasks.run(job) if is_task else handler(job))
 
