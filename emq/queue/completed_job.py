@@ -10,6 +10,7 @@ A record has these lines. The server appends the lines of the log; see lua/share
 from __future__ import annotations
 
 import json
+import unicodedata
 from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import islice
@@ -90,15 +91,42 @@ def decode_record(task: str, record: bytes, finished_ms: int) -> CompletedJob | 
 
 
 def text_matcher(text: str) -> Callable[[bytes], bool]:
-    """Return a test of whether a record's lane, arguments, result or log contain ``text``, in any case."""
-    plain = text.casefold()
-    escaped = _dumps(plain)[1:-1]
+    """Return a test of whether a record's lane, arguments, result or log contain ``text``.
+
+    Case, the Unicode form and spaces around ``text`` make no difference. Names of parameters and fields are not
+    searched, or "Tom" would match every record that has a ``customer``.
+    """
+    wanted = _folded(text.strip())
+    escaped = _dumps(wanted)[1:-1]
 
     def matches(record: bytes) -> bool:
-        content = record.partition(b"\n")[2].decode(errors="replace").casefold()
-        return plain in content or escaped in content
+        content = _folded(record.partition(b"\n")[2].decode(errors="replace"))
+        if wanted not in content and escaped not in content:
+            return False  # most records end here, without being parsed
+        if not wanted or (job := decode_record("", record, 0)) is None:
+            return True
+        arguments = [*job.arguments.values()] if isinstance(job.arguments, dict) else job.arguments
+        return _contains([job.lane, arguments, job.result, job.log], wanted)
 
     return matches
+
+
+def _folded(text: str) -> str:
+    return unicodedata.normalize("NFC", text.casefold())
+
+
+def _contains(value: object, wanted: str) -> bool:
+    """Return whether a JSON value contains folded text. A key that could be a field's name must equal that text."""
+    pending = [value]
+    while pending:
+        if isinstance(value := pending.pop(), dict):
+            pending += [key for key in value if not key.isidentifier() or _folded(key) == wanted]
+            pending += value.values()
+        elif isinstance(value, list):
+            pending += value
+        elif value is not None and wanted in _folded(str(value)):
+            return True
+    return False
 
 
 def _to_json(value: object) -> bytes:

@@ -198,7 +198,11 @@ def job(
         failures(history(row.get("history", b"")), text(row.get("traceback"), DETAIL_CHARS)),
         _payload(payload)
         if payload is not None
-        else tag("p", "The payload is deleted; the ID is kept for deduplication.", class_="empty"),
+        else tag(
+            "p",
+            "The server keeps only the ID, for deduplication, and any result.",
+            class_="empty",
+        ),
     )
 
 

@@ -178,6 +178,30 @@ async def test_forgetting_removes_the_text_from_every_record(jobs, keys, monkeyp
     assert await jobs.admin.forget_completed(task="send") == 1
 
 
+@pytest.mark.parametrize(
+    ("text", "arguments", "is_match"),
+    [
+        ("Tom", {"customer": "Bo"}, False),
+        ("Tom", {"order": {"customer_id": 7}}, False),
+        ("args", {"args": [1], "kwargs": {}}, False),
+        ("null", {"to": None}, False),
+        ("Tom", {"customer": "Tomas"}, True),
+        ("Tom", {"scores": {"tom": 7}}, True),
+        ("ada@", {"sent": {"ada@example.org": True}}, True),
+        ("149", {"order": 1149}, True),
+        (" ada@example.org\n", {"to": "ada@example.org"}, True),
+        ("Jos\u00e9", {"to": "JOSE\u0301"}, True),
+        ("Jose\u0301", {"to": "Jos\u00e9"}, True),
+    ],
+    ids=ascii,
+)
+async def test_text_matches_what_people_wrote_and_not_the_names_of_fields(jobs, text, arguments, is_match):
+    await record(jobs, [arguments])
+
+    assert len(await jobs.admin.completed(text=text)) == is_match
+    assert await jobs.admin.forget_completed(text=text) == is_match
+
+
 async def test_a_filter_that_would_match_everything_or_is_malformed_is_refused(jobs):
     (id,) = await record(jobs, ["a b"])
 
