@@ -290,6 +290,20 @@ async def test_a_job_that_ends_just_after_its_timeout_has_still_timed_out(app, j
     assert await script.states() == ["scheduled", "completed"]
 
 
+async def test_a_recalled_thread_leaves_its_call_to_the_loop(app, jobs):
+    script = Script(app, jobs, 0)
+    await script.enqueue(2)
+
+    async with running(script.worker()) as worker:
+        await until(lambda: script.started)
+        (call,) = worker._dispatcher.running
+        slot = worker._dispatcher._recall(call)
+        script.open()
+        eventually(lambda: not slot.is_driven)
+        assert (script.started, worker._dispatcher.running) == ([0], [call])
+        await until(lambda: worker.stats.completed == 2)
+
+
 async def test_a_cancelled_job_is_dropped_and_the_others_complete(app, jobs):
     script = Script(app, jobs, 1)
     await script.enqueue(3)
