@@ -42,10 +42,10 @@ class Call(PreparedCall[R]):
 
     def __init__(self, route: Route, args: tuple[object, ...], kwargs: Mapping[str, object]) -> None:
         payload = route.encode(args, kwargs)
-        self.id = route.options.id or mint("JOB")
+        self.id: str = route.options.id or mint("JOB")
         self.route = route
-        self.payload = with_trace(with_stamp(payload, route.context.stamp))
-        self.arguments_end = len(payload) - 1
+        self.payload: str = with_trace(with_stamp(payload, route.context.stamp))
+        self.arguments_end: int = len(payload) - 1
 
     def _task_name(self) -> str:
         return self.route.task.name

@@ -36,12 +36,12 @@ class Link:
     """
 
     def __init__(self, endpoint: Endpoint, topology: Topology) -> None:
-        self.loop = asyncio.get_running_loop()
+        self.loop: asyncio.AbstractEventLoop = asyncio.get_running_loop()
         self.database: int = endpoint.options.get("db", 0)
         self.topology = topology
-        self.pool = Pool(endpoint.max_connections)
-        self.eviction = EvictionGuard(topology)
-        self.lingering = Lingering()
+        self.pool: Pool = Pool(endpoint.max_connections)
+        self.eviction: EvictionGuard = EvictionGuard(topology)
+        self.lingering: Lingering = Lingering()
         self._timeout_s = endpoint.socket_timeout_s
         self._node: NodeKeeper | None = None
 

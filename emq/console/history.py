@@ -47,9 +47,9 @@ class History:
         self.errors_by_queue: dict[str, str] = {}
         self.error = "" if conn else "not connected yet"
         self.more: int = 0
-        self.is_sampling = False
+        self.is_sampling: bool = False
         self.connect: Callable[[], Awaitable[Connector]] | None = None
-        self.discovers = not queues
+        self.discovers: bool = not queues
         self._next_sample_at = 0.0
         self._sampling_lock = asyncio.Lock()
         self._next_discovery_at = 0.0

@@ -139,7 +139,7 @@ class DirectConnector:
     def __init__(self, conn: Connector, thread: LoopThread) -> None:
         endpoint = parse_url(conn.url)
         self.remember_ms: int = conn.remember_ms
-        self.link = _DirectLink(conn.link, thread)
+        self.link: _DirectLink = _DirectLink(conn.link, thread)
         self._conn = conn
         self._thread = thread
         self._timeout_s = endpoint.socket_timeout_s

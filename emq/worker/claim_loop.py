@@ -41,7 +41,7 @@ class ClaimLoop:
         self._upkeep = upkeep
         self._claimer = claimer
         self._rate_wait_logged_at_count = -1
-        self.gate = LeaseGate(queue, retries, dispatcher.changed)
+        self.gate: LeaseGate = LeaseGate(queue, retries, dispatcher.changed)
 
     async def run(self, until_empty: bool) -> bool:
         """Claim until the worker stops, or with ``until_empty`` until nothing is left to do.

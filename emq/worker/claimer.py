@@ -56,13 +56,13 @@ class Claimer:
         self._dispatch = dispatch
         self._first_sources: Iterator[Literal["lanes", "pending"]] = itertools.cycle(("lanes", "pending"))
         self._was_reply_lost = False
-        self.ownership = Ownership(
+        self.ownership: Ownership = Ownership(
             queue, workload.project, retries, completer, dispatcher.tally.note_unrunnable
         )
         self.fill_ms = 0
         self.wait_s: float | None = None
         self.request: asyncio.Task[tuple[list[Claim], int | None]] | None = None
-        self.answered = asyncio.Event()
+        self.answered: asyncio.Event = asyncio.Event()
 
     async def claim(self, capacity: int) -> bool:
         """Claim up to ``capacity`` jobs and dispatch them. Return false if none were waiting."""

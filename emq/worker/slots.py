@@ -223,7 +223,7 @@ class SlotPool:
     def __init__(self, queue: str, size: int, on_free: Callable[[], None]) -> None:
         self.queue = queue
         self.size = size
-        self.decimals = DecimalContexts()
+        self.decimals: DecimalContexts = DecimalContexts()
         self._on_free = on_free
         self._occupied_slots: set[Slot] = set()
         self._threads = JobThreads(size)

@@ -30,7 +30,7 @@ INTERRUPTED_WAIT_S = 1.0
 Goal: TypeAlias = Callable[[], bool]
 """Returns whether a caller can stop waiting."""
 
-log = logging.getLogger("emq.sending")
+log: logging.Logger = logging.getLogger("emq.sending")
 
 
 class PendingCalls:

@@ -165,7 +165,7 @@ class Deputy(Helper):
         self._must_act = asyncio.Event()
         self._is_running = False
         self._given_up_ping: float | None = None
-        self.guard = LoopGuard(queue.conn.link.loop)
+        self.guard: LoopGuard = LoopGuard(queue.conn.link.loop)
 
     @property
     def is_stuck(self) -> bool:

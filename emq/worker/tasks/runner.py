@@ -53,7 +53,7 @@ class Runner:
         self.policy: JobPolicy | None = None if policy == JobPolicy() else policy
         keep_ms, max_bytes = task.options.history_ms, task.options.history_bytes
         history = None if keep_ms is None else HistoryOptions(keep_ms, max_bytes, self.extract_for_history)
-        self.retention = Retention(task.name.encode(), task.options.remember_ms, history)
+        self.retention: Retention = Retention(task.name.encode(), task.options.remember_ms, history)
         self._layers = [layer for layer in middleware if is_async(layer)]
         self._contexts = [layer for layer in middleware if not is_async(layer)]
         self.is_blocking: bool = not (

@@ -46,11 +46,11 @@ class Upkeep:
         self._poll_s = options.beat_ms / 1_000
         self._tally = dispatcher.tally
         self.deaths = deaths
-        self.permissions = PermissionCheck(queue, dispatcher.changed)
-        self.declarer = Declarer(queue.name, workload.declarations(queue), retries)
-        self.delivery = Delivery(queue, workload, retries)
-        self.waiting = Waiting(queue, retries)
-        self.maintenance = Maintenance(
+        self.permissions: PermissionCheck = PermissionCheck(queue, dispatcher.changed)
+        self.declarer: Declarer = Declarer(queue.name, workload.declarations(queue), retries)
+        self.delivery: Delivery = Delivery(queue, workload, retries)
+        self.waiting: Waiting = Waiting(queue, retries)
+        self.maintenance: Maintenance = Maintenance(
             queue,
             options,
             retries,
