@@ -64,6 +64,11 @@ def is_first_time(id: str) -> bool:
 def read(path: Path) -> list[Run]:
     """Return the last state of every run, in order of their starts."""
     # The text after the last newline is skipped, because that line may be unfinished.
-    runs = (Run(**json.loads(line)) for line in path.read_text().split("\n")[:-1])
-    latest = {(run.id, run.pid, run.started_at): run for run in runs}
+    latest: dict[tuple[str, int, float], Run] = {}
+    for line in path.read_text().split("\n")[:-1]:
+        run = Run(**json.loads(line))
+        # A def task's thread and the event loop both record its run, and their lines can arrive in either order.
+        earlier = latest.setdefault(key := (run.id, run.pid, run.started_at), run)
+        latest[key] = earlier if earlier.ended_at and not run.ended_at else run
+        latest[key].was_cancelled = earlier.was_cancelled or run.was_cancelled
     return sorted(latest.values(), key=lambda run: run.started_at)
