@@ -22,7 +22,6 @@ from .lane_index import LaneIndex
 from .lane_names import Lane, lane_id, resolve
 from .priorities import DJANGO_RANKS
 from .recount import recount
-from .repair import restore_lanes
 from .tokens import about
 from .validation import (
     encode_payloads,
@@ -554,6 +553,8 @@ class Lanes(QueueBase):
         """
         if isinstance(groups, str):
             raise MalformedArgument(f"groups must be a list of lanes, not {groups!r:.60}")
+        from .repair import restore_lanes  # deferred: producers do not need it
+
         return await restore_lanes(self._conn, self._keys, [lane_id(group) for group in groups])
 
     async def depth(self, group: Lane) -> int:

@@ -130,8 +130,8 @@ async def test_a_job_that_moves_during_the_search_is_found(jobs, monkeypatch, di
     if direction == "out of the schedule":
         await defer()
 
-    async def read_and_move(self):
-        ids = await read_waiting(self)
+    async def read_and_move(self, lane):
+        ids = await read_waiting(self, lane)
         await (defer() if direction == "into the schedule" else jobs.promote())
         return ids
 

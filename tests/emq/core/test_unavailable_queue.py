@@ -106,13 +106,14 @@ async def test_an_unavailable_parent_stalls_neither_jobs_nor_other_parents_nor_s
 async def test_the_console_lists_a_migrating_queue_once(stuck: emq.Queue, migration: Migration) -> None:
     site = console.Site(stuck.conn, [stuck.name, "healthy"])
     await site.known.sample_all()
+    (first_sample,) = site.known.samples["healthy"]
     migration.begin()
 
     async with asyncio.timeout(TIMEOUT_S):
         await site.known.sample_all()
         index, page = await get(site, "queue"), await get(site, f"queue/{stuck.name}")
 
-    assert len(site.known.samples["healthy"]) == 2
+    assert site.known.samples["healthy"][-1].at > first_sample.at
     assert index.body.count(f"<h2>{stuck.name}") == 1
     assert "is migrating" in index.body
     assert "is migrating" in page.body

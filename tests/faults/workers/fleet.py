@@ -117,7 +117,7 @@ class Service:
             stdin=asyncio.subprocess.DEVNULL,
             stderr=asyncio.subprocess.PIPE,
         )
-        expected_codes, probe = set(self._crash_codes), None
+        expected_codes, probe, was_excused = set(self._crash_codes), None, False
         try:
             with self._log.open("a", buffering=1) as log:
                 async for data in process.stderr:
@@ -134,8 +134,10 @@ class Service:
                             expected_codes.add(1)
                     self.events.update(name for line, name in _EVENT_LINES.items() if line in text)
                     self.overruns += "when their leases expire" in text
-                    if "Traceback" in text or "ERROR asyncio" in text:  # the handler's own errors have none
+                    # The handler's own errors have no traceback, unless a stop signal has excused one.
+                    if ("Traceback" in text and not was_excused) or "ERROR asyncio" in text:
                         self.problems.append(f"{self._log.name} has: {text.strip()}")
+                    was_excused = "may have caused; releasing it" in text
             self._working.clear()
             code = await process.wait()
         finally:

@@ -105,8 +105,8 @@ async def test_a_real_bot_takes_backups_unless_they_are_off(deployment):
         async with AsyncExitStack() as stack:
             _, parts = await open_parts(stack, Settings(None, **values | options), roles, overrides)
         names = [part.name for part in parts]
-        assert ("daily check" in names) == (roles.bot and not overrides.simulated)
-        return "backups" in names
+        assert ("DailyCheck" in names) == (roles.bot and not overrides.simulated)
+        return "BackupScheduler" in names
 
     assert await has_part(Roles(bot=True), Overrides())
     assert not await has_part(Roles(bot=True), Overrides(), backup_dir="off")

@@ -67,11 +67,11 @@ class Machine:
 
     def part(self, name: str) -> Any:
         """Return the component of the running bot that has this name."""
-        return self._parts[name].run.__self__
+        return self._parts[name]
 
     async def take_daily_backup(self) -> Path:
         """Let the running bot's next backup fall due, and return it."""
-        scheduler, earlier = self.part("backups"), set(self.backups.glob("codemojex-*.backup"))
+        scheduler, earlier = self.part("BackupScheduler"), set(self.backups.glob("codemojex-*.backup"))
         if earlier:
             self.clock.forward(timedelta(days=1))
         while not (new := set(self.backups.glob("codemojex-*.backup")) - earlier):

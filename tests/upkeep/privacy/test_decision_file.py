@@ -96,7 +96,7 @@ async def test_the_backups_check_fails_until_the_file_can_be_written(machine, ba
     monkeypatch.setattr(probe, "CACHE_TTL_S", 0)
     machine.variables |= {"BACKUP_DIR": backup_dir} if backup_dir else {}
     async with machine.running_bot() as game:
-        monitor, decision_keeper = Monitor(game.app.watched, None), machine.part("decisions")
+        monitor, decision_keeper = Monitor(game.app.watched, None), machine.part("DecisionKeeper")
 
         async def problems():
             return [each for each in await monitor.check() if each.what == "backups" and each.is_problem]
