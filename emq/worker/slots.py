@@ -24,7 +24,6 @@ from functools import partial
 from typing import Any, Protocol, TypeVar
 
 from ..results import Claim
-from .decimals import DecimalContexts, current_context
 from .threads import JobThreads
 
 T = TypeVar("T")
@@ -215,15 +214,12 @@ class SlotPool:
         queue: the name of the worker's queue.
         size: the worker's concurrency.
         on_free: called when a slot becomes free.
-
-    Attributes:
-        decimals: isolates the decimal context of each handler call.
     """
 
     def __init__(self, queue: str, size: int, on_free: Callable[[], None]) -> None:
         self.queue = queue
         self.size = size
-        self.decimals: DecimalContexts = DecimalContexts()
+        self._decimal_context = decimal.Context()
         self._on_free = on_free
         self._occupied_slots: set[Slot] = set()
         self._threads = JobThreads(size)
@@ -237,6 +233,13 @@ class SlotPool:
     def has_waiting_work(self) -> bool:
         """Whether a slot is waiting for a thread to wake up. Thread-safe."""
         return self._threads.has_waiting_work
+
+    def renew_decimal_context(self) -> None:
+        """Give the call that is about to start a copy of the decimal context that the worker's startup left.
+
+        A decimal context is changed in place, so a copy of the context variables does not isolate it.
+        """
+        decimal.setcontext(self._decimal_context.copy())
 
     def take(self) -> Slot:
         """Occupy a slot."""
@@ -252,7 +255,7 @@ class SlotPool:
 
     def submit(self, slot: Slot, function: Callable[..., Any], *args: Any) -> asyncio.Future[Any]:
         """Run a function in a thread. ``slot`` stays occupied at least until the function has ended."""
-        call = partial(_run_in_slot, slot, current_context(), function, *args)
+        call = partial(_run_in_slot, slot, decimal.getcontext(), function, *args)
         future = self._threads.submit(call, partial(self._on_thread_done, slot), is_extra=slot.threads > 0)
         slot.threads += 1
         return future
@@ -263,7 +266,8 @@ class SlotPool:
 
         Enter the block after the lifespan has started. Exiting it does not wait for the threads.
         """
-        self.decimals.record()
+        # `getcontext` creates a context if there is none, which the caller's later tasks would then share.
+        self._decimal_context = copy_context().run(decimal.getcontext).copy()
         try:
             with _ExecutorRouter.installed(asyncio.get_running_loop()):
                 yield

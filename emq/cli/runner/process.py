@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import gc
 import logging
 import math
 import os
@@ -46,9 +45,6 @@ from .watchdog import Watchdog
 _CONNECTIONS_PER_QUEUE = 2
 _OTHER_FILES = 32
 
-_GC_THRESHOLD = 10_000
-_DEFAULT_GC_THRESHOLDS = (700, 2_000)  # before and since Python 3.13
-
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
@@ -71,7 +67,6 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
     outlive_terminal()
     escape_unencodable()
     has_url_variable = bool(os.environ.get("REDIS_URL"))  # the application may set it later, from a file
-    _collect_garbage_less_often()  # before the import, so that the application can choose otherwise
     handler = load_handler(config.handler, has_middleware=bool(config.middleware))
     options = load_options(config, handler)
     require_unpatched(LoadError)
@@ -108,12 +103,6 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
         interruptions.recognizing(reruns_single_attempts=config.rerun_interrupted),
     ):
         return asyncio.run(main())
-
-
-def _collect_garbage_less_often() -> None:
-    """One claim creates more objects than Python's threshold, so the collector would scan each while it is in use."""
-    if gc.get_threshold()[0] in _DEFAULT_GC_THRESHOLDS:
-        gc.set_threshold(_GC_THRESHOLD)
 
 
 def _allow_files(queues: int, concurrency: int) -> None:

@@ -37,7 +37,6 @@ class Prefetch:
     """Decides for how many handler calls to prefetch jobs, based on recent call durations and payload sizes.
 
     Attributes:
-        call_duration_s: the estimated duration of a handler call.
         claim_bytes: the payload limit for a claim.
     """
 
@@ -46,8 +45,7 @@ class Prefetch:
         max_jobs = max(MAX_PREFETCHED, jobs_per_call) if options.prefetch is None else options.prefetch
         self._max_calls = max_jobs // jobs_per_call
         self._limit = self._max_calls
-        self._round_trip_s = math.inf
-        self.call_duration_s: float = math.inf
+        self._call_duration_s = self._round_trip_s = math.inf
         self._window_s = PREFETCH_WINDOW_S
         self.claim_bytes: int = CLAIM_BYTES if jobs_per_call == 1 else BATCH_CLAIM_BYTES
 
@@ -57,14 +55,14 @@ class Prefetch:
         That is the number of calls that ``slots`` slots can finish within the prefetch window. It is capped by the
         limits on the number of prefetched jobs and on their total size.
         """
-        if self.call_duration_s > self._window_s:
+        if self._call_duration_s > self._window_s:
             return 0
-        return min(int(slots * self._window_s / max(self.call_duration_s, 1e-6)), self._limit)
+        return min(int(slots * self._window_s / max(self._call_duration_s, 1e-6)), self._limit)
 
     def record_call(self, duration_s: float) -> None:
         """Update the estimated duration of a handler call. One slow call raises it at once, but it falls gradually."""
-        estimate_s = self.call_duration_s
-        self.call_duration_s = (
+        estimate_s = self._call_duration_s
+        self._call_duration_s = (
             0.8 * estimate_s + 0.2 * duration_s if duration_s < estimate_s < math.inf else duration_s
         )
 
@@ -73,7 +71,7 @@ class Prefetch:
 
         This raises the estimated duration of a call, which stops prefetching until fast calls have lowered it again.
         """
-        self.call_duration_s = max(self.call_duration_s, waited_s)
+        self._call_duration_s = max(self._call_duration_s, waited_s)
 
     def record_round_trip(self, claim_s: float) -> None:
         """Estimate the round-trip time to the server, and size the prefetch window from it.

@@ -55,12 +55,6 @@ SLOW_CLAIM_S = 0.8
 excess is deducted from that time, because the job may have been cancelled while the reply was delayed.
 """
 
-BRIEF_CALL_S = 0.00005
-"""One thread finishes blocking calls that are shorter than this sooner than several, which would take turns."""
-
-SLOW_CALL_S = 0.001
-"""If such a call takes this long after all, the waiting calls get the other slots."""
-
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
@@ -135,8 +129,6 @@ class Dispatcher:
         self._context = copy_context()
         self._allowed_wait_s = MAX_WAIT_S
         self._waiting_timer: asyncio.TimerHandle | None = None
-        self._refill_timer: asyncio.TimerHandle | None = None
-        self._are_all_blocking = False
         self._released_at = -math.inf
         # Last attempts take one call each, so a slow batch handler cannot start a whole batch of them in time. Once
         # some were released, the worker claims one job for each free call, until it gets a job that can share a call.
@@ -304,8 +296,6 @@ class Dispatcher:
 
     def _enqueue(self, calls: Sequence[Call]) -> None:
         self._context = copy_context()
-        self.slots.decimals.look()
-        self._are_all_blocking = all(call.is_blocking for call in calls)
         self._waiting_calls += calls
         self._timeouts.expect(min([call.timeout_s for call in calls]))
         if self.slots.free:
@@ -330,28 +320,12 @@ class Dispatcher:
                 self._waiting_timer = asyncio.get_running_loop().call_later(wait_s, self._watch_waiting)
 
     def _fill_slots(self) -> None:
-        count = min(self.slots.free, len(self._waiting_calls) - len(self._starting_slots))
-        if count > 1 and self._one_thread_keeps_up():
-            count = 0 if self._drivers or self._starting_slots else 1
-            if self._refill_timer is None:
-                self._refill_timer = asyncio.get_running_loop().call_later(SLOW_CALL_S, self._refill_slots)
-        for _ in range(count):
+        for _ in range(min(self.slots.free, len(self._waiting_calls) - len(self._starting_slots))):
             slot = self.slots.take()
             slot.on_start = self._start_with
             self._starting_slots.add(slot)
             slot.task = start_task(self._run(slot), context=self._context.copy())
             slot.task.add_done_callback(partial(self._on_task_done, slot))
-
-    def _refill_slots(self) -> None:
-        self._refill_timer = None
-        self._fill_slots()
-
-    def _one_thread_keeps_up(self) -> bool:
-        """Return whether the waiting calls are probably brief and blocking, and no running call has proved slow."""
-        if not self._are_all_blocking or self.prefetch.call_duration_s > BRIEF_CALL_S:
-            return False
-        cutoff = time.monotonic() - SLOW_CALL_S
-        return all(call.started_at > cutoff for call in self.running)
 
     # In a slot
 
@@ -365,7 +339,7 @@ class Dispatcher:
         slot.enter()
         while (call := self._start_next(slot)) is not None:
             slot.task.set_name(f"emq-{call.claim.id}")
-            self.slots.decimals.renew()
+            self.slots.renew_decimal_context()
             context = copy_context()
             # A thread gains nothing by driving one call if it must give the slot back for the next.
             is_driven = call.is_blocking and self._is_next_blocking()
@@ -375,10 +349,8 @@ class Dispatcher:
                 or slot.threads
                 or not slot.open
                 or time.monotonic() > slot.resumed_at + YIELD_AFTER_S
+                or not _same_context(copy_context(), context)
             ):
-                return
-            if not _same_context(copy_context(), context):
-                self.slots.decimals.look()  # otherwise every call that uses decimals would end its task
                 return
 
     def _is_next_blocking(self) -> bool:
@@ -500,7 +472,7 @@ class Dispatcher:
         """Call the handler with a part of a batch, without the context variables that an earlier call has set."""
         context = self._context.copy()
         context.run(slot.enter)
-        context.run(self.slots.decimals.renew)
+        context.run(self.slots.renew_decimal_context)
         return in_context(context, self._work_on_part(jobs))
 
     async def _work_on_part(self, jobs: Sequence[HeldJob]) -> Outcomes:

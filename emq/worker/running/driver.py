@@ -91,7 +91,7 @@ class Driver:
 
     def _step(self, context: Context, call: Call) -> Outcomes | None:
         """Run a call to its end. Return ``None`` if it awaits `emq.worker.slots.on_loop` before that."""
-        self._slot.pool.decimals.renew()
+        self._slot.pool.renew_decimal_context()
         work = self._begin(self._slot, call)
         try:
             work.send(None)

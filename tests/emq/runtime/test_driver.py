@@ -36,7 +36,6 @@ def brief_calls(always_prefetch, monkeypatch):
     """Make every worker expect brief calls from the start, so that its first claim takes the whole backlog."""
     monkeypatch.setattr("emq.worker.claiming.prefetch.Prefetch.calls", lambda *_: 400)
     monkeypatch.setattr("emq.worker.claiming.prefetch.Prefetch.record_call", lambda *_: None)
-    monkeypatch.setattr(dispatcher, "BRIEF_CALL_S", float("inf"))
 
 
 @pytest.fixture(autouse=True)
@@ -355,18 +354,16 @@ async def test_the_guard_sends_the_outcomes_of_threads_while_the_loop_is_blocked
         await until(lambda: worker.stats.completed == 3)
 
 
-@pytest.mark.parametrize("concurrency", [1, 2])
-async def test_a_thread_runs_only_a_few_jobs_before_the_loop_has_a_turn(app, jobs, concurrency, monkeypatch):
-    monkeypatch.setattr(dispatcher, "SLOW_CALL_S", 3_600)
+async def test_a_thread_runs_only_a_few_jobs_before_the_loop_has_a_turn(app, jobs):
     script = Script(app, jobs, 0)
     await script.enqueue(20)
 
-    async with running(script.worker(concurrency)) as worker:
+    async with running(script.worker()) as worker:
         await until(lambda: script.started)
-        (slot,) = worker._dispatcher._drivers  # one thread runs all brief calls
+        (slot,) = worker._dispatcher._drivers
         script.open()
         eventually(lambda: not slot.is_driven)
-        assert len(script.started) == CALLS_PER_SLOT * concurrency
+        assert len(script.started) == CALLS_PER_SLOT
         await until(lambda: worker.stats.completed == 20)
 
 
@@ -468,9 +465,7 @@ async def test_a_failure_is_judged_on_the_loop_which_may_have_a_stop_signal_to_h
 
 
 @pytest.mark.slow
-async def test_many_threads_lose_no_outcome_and_no_count(app, jobs, monkeypatch):
-    monkeypatch.setattr(dispatcher, "BRIEF_CALL_S", 0)
-
+async def test_many_threads_lose_no_outcome_and_no_count(app, jobs):
     @app.task(queue=jobs.name)
     def answer(number: int) -> int | None:
         time.sleep(0)
