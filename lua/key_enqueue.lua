@@ -5,6 +5,8 @@ If another job holds the key, no job is added, unless the call uses debouncing. 
 waiting gets the new payload and a new due time, and the new id keeps a marker that names the holder. If the holder is
 running, the new job takes over the key, but does not start until the running job has ended.
 
+A delayed job holds its key from this call, and the key's time to live starts when the job is due.
+
 KEYS   1 row       hash    the job
        2 pending   zset    waiting jobs, all at score 0
        3 schedule  zset    job id -> due time, server ms
@@ -12,10 +14,12 @@ KEYS   1 row       hash    the job
 ARGV   1 id        string  JOB id
        2 payload   bytes
        3 dedup     string  the key
-       4 ttl       int     ms that the job holds the key, even after it ends; 0: until it ends
+       4 ttl       int     ms that the job holds the key once it is due, even after it ends; 0: until it ends
        5 quiet     int     debounce: the last job wins, and is due after this many ms without another; '': the first wins
        6 remember  int     ms that a debounced id stays taken after passing on its payload; 0: it is free at once
        7 group     string  its lane, or ''
+       8 mode      string  'at' or 'in'
+       9 ms        int     'at': unix ms when a new job is due; 'in': ms from now, 0: it is claimable at once
 BUILT  de:<dedup>  string  the job that has the key
        job:<id>    hash    that job
        g:<group>:pending zset the lane
@@ -29,11 +33,11 @@ BUILT  de:<dedup>  string  the job that has the key
 REPLY  {1, id}             the job is new, and has the key
        {0, id}             no job was added; that job has the key, and the new payload if debounced
        EMQKIND             the id is not JOB-namespaced
-       EMQARG              a number is malformed
+       EMQARG              the mode or a number is malformed
 FULL   refused: it admits new work
 ]]
 local row, pending, schedule, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
-local id, payload, dedup, ttl, quiet, remember, group = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7]
+local id, payload, dedup, ttl, quiet, remember, group, mode, ms = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7], ARGV[8], ARGV[9]
 
 -- include: number
 -- include: branded
@@ -49,6 +53,10 @@ local last_wins = quiet ~= ''
 quiet = not last_wins and 0 or whole(quiet)
 if not whole(ttl) or not whole(remember) or not quiet then
   return redis.error_reply('EMQARG ttl, quiet and remember must be whole numbers of ms')
+end
+ms = whole(ms)
+if not ms or (mode ~= 'at' and mode ~= 'in') then
+  return redis.error_reply("EMQARG mode must be 'at' or 'in', and ms a whole number")
 end
 
 -- include: clock
@@ -99,13 +107,15 @@ if not last_wins and holder and (holder_state or redis.call('PTTL', base .. 'de:
   return { 0, holder }
 end
 
+local due = mode == 'at' and ms or now + ms + quiet
+
 -- Set the key first. If the script stops after that, the key names a job without a row, and so counts as free.
 redis.call('SET', base .. 'de:' .. dedup, id)
 if ttl ~= '0' then
-  redis.call('PEXPIRE', base .. 'de:' .. dedup, ttl)
+  redis.call('PEXPIRE', base .. 'de:' .. dedup, digits(math.max(0, due - now) + whole(ttl)))
 end
-if quiet > 0 or holder_state then
-  redis.call('ZADD', schedule, digits(now + quiet), id)
+if due > now or holder_state then
+  redis.call('ZADD', schedule, digits(due), id)
   redis.call('HSET', row, 'state', 'scheduled', 'attempts', '0', 'payload', payload)
   if holder_state then
     redis.call('HSET', row, 'after', holder) -- promote.lua holds this job back until the holder has ended

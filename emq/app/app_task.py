@@ -15,7 +15,7 @@ from ..outbox.store import store_of
 from ..queue.dropped_calls import watched
 from ..queue.lane_names import Lane, resolve
 from ..queue.outgoing import send_one
-from ..queue.send_options import SendOptions
+from ..queue.send_options import Key, SendOptions
 from ..sync.blocking import call_directly
 from .call import Call, Handle
 from .celery_hints import CALL_OPTIONS, TASK_ATTRIBUTES, getattr_with, refusing_options
@@ -121,7 +121,7 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
         delay: Duration | None = None,
         at: datetime | None = None,
         id: str | None = None,
-        key: str | None = None,
+        key: Key | None = None,
         ttl: Duration | None = None,
         debounce: Duration | None = None,
         lane: Lane | None = None,
@@ -135,10 +135,11 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
             delay: run the job after this delay, or at once if it is negative.
             at: run the job at this time, which must include a time zone. Like ``delay``, it follows the server's clock.
             id: the ``id`` of an earlier prepared call. Enqueueing it again creates no second job.
-            key: a deduplication key, such as an order's number. Only one unfinished job of this task in the queue can
-                hold it. It cannot be combined with ``delay`` or ``at``. Cancelling a job frees its key at once, even
-                while the job is still stopping. A requeued dead letter takes its key again, unless another job has it.
-            ttl: hold the key for this duration, whether or not its job has finished.
+            key: a deduplication key, such as an order's number. It can be text, an integer or a UUID, and ``7`` and
+                ``"7"`` are the same key. Only one unfinished job of this task in the queue can hold it. With ``delay``
+                or ``at``, the first call's time stands. Cancelling a job frees its key at once, even while the job is
+                still stopping. A requeued dead letter takes its key again, unless another job has it.
+            ttl: hold the key until this long after the job is due, whether or not the job has finished.
             debounce: run only the last call with this key, once this duration has passed without another call. A job
                 that waits for a retry keeps its count of attempts, so a key that keeps failing still dies. A handle
                 from a transaction has the call's own id, which leads to the job that runs for only five minutes.

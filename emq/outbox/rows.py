@@ -84,17 +84,18 @@ class Row(NamedTuple):
         """Return the row's job, ready to be sent.
 
         A job's delay counts from the call of ``enqueue``, so the row's age is subtracted from the delay. If the job is
-        being sent again because the server lost it, the row's age is also subtracted from its ``ttl``.
+        being sent again because the server lost it, the time since it became due is subtracted from its ``ttl``.
         """
         if not self.options:
             return Outgoing(self.queue, self.job_id, self.payload or "", _NO_OPTIONS)
         fields = json.loads(self.options)
         children, options = _nest(fields.pop("children", [])), SendOptions(**fields)
         age_ms = max(0, now_ms - self.created_ms)
+        due_ms = max(self.created_ms + (options.delay_ms or 0), options.at_ms or 0)
         if options.delay_ms:
             options = replace(options, delay_ms=max(0, options.delay_ms - age_ms))
-        if options.ttl_ms and self.is_restored:
-            options = _with_key_aged(options, options.ttl_ms, age_ms)
+        if options.ttl_ms and self.is_restored and now_ms > due_ms:
+            options = _with_key_aged(options, options.ttl_ms, now_ms - due_ms)
         return Outgoing(self.queue, self.job_id, self.payload or "", options, children)
 
 
@@ -127,7 +128,7 @@ def new_row(job: Outgoing) -> dict[str, Any]:
 
 
 def _with_key_aged(options: SendOptions, ttl_ms: int, age_ms: int) -> SendOptions:
-    """Return the options with ``ttl`` reduced by the job's age. If no time is left, remove the deduplication key.
+    """Return the options with ``ttl`` reduced by ``age_ms``. If no time is left, remove the deduplication key.
 
     The remaining time is rounded down to a multiple of a fiftieth of the ``ttl``. Jobs can share a request only if
     their ``ttl`` is equal, so without rounding, almost every job would need a request of its own.

@@ -53,8 +53,13 @@ async def enqueue_keyed(
     ttl_ms: Milliseconds | None,
     debounce_ms: Milliseconds | None,
     groups: Sequence[str] = (),
+    due_times: Sequence[tuple[str, int]] = (),
 ) -> list[KeyVerdict]:
-    """Enqueue jobs with deduplication keys in one round trip, skipping those already refused in ``verdicts``."""
+    """Enqueue jobs with deduplication keys in one round trip, skipping those already refused in ``verdicts``.
+
+    ``due_times`` has a mode and a number of milliseconds for each job, as in `schedule_many`. Without it, the jobs are
+    due at once.
+    """
     if keys is None or isinstance(keys, str) or len(keys) != len(ids):
         raise MalformedArgument(
             f"keys must have one string for each of the {len(ids)} jobs, not {keys!r:.60}"
@@ -64,10 +69,12 @@ async def enqueue_keyed(
     debounce = "" if debounce_ms is None else non_negative_ms(remaining(debounce_ms), "debounce_ms")
     bodies, names = encode_payloads(payloads, verdicts), list(map(encode_payload, keys))
     k, lua_script, lanes = keys_of(queue.name), script("key_enqueue"), groups or [""] * len(ids)
+    times = due_times or [("in", 0)] * len(ids)
 
     def build_frame(index: int) -> bytes:
         args = (ids[index], bodies[index], names[index], ttl, debounce, queue.remember_ms, lanes[index])
-        return pack_script(lua_script.sha, (k.row + ids[index], k.pending, k.schedule, k.base), args)
+        script_keys = (k.row + ids[index], k.pending, k.schedule, k.base)
+        return pack_script(lua_script.sha, script_keys, args + times[index])
 
     answers = [None if verdict is None else KeyVerdict(verdict, "") for verdict in verdicts]
     sizes = [len(body) + len(name) for body, name in zip(bodies, names, strict=True)]

@@ -184,9 +184,12 @@ def _group_alike(batch: Batch) -> Sequence[Sequence[int]]:
 
 
 def _kind(queue: str, options: SendOptions, children: Sequence[Child]) -> Hashable:
+    if options.key is not None:
+        # Neither a delay nor a lane separates these jobs, so that the first call with a key is also sent first.
+        return queue, "keyed", options.ttl_ms, options.debounce_ms
     if children or options.is_delayed:
-        return queue, bool(children)
-    return queue, options.lane is None, options.key is None, options.ttl_ms, options.debounce_ms
+        return queue, "flow" if children else "delayed"
+    return queue, "plain" if options.lane is None else "in a lane"
 
 
 async def _send_alike(
@@ -209,16 +212,16 @@ async def _send_alike(
         jobs = zip(ids, payloads, children, _lanes(options), strict=True)
         flows = [Flow((id, payload), steps, group=lane or None) for id, payload, steps, lane in jobs]
         return await queue.flows.enqueue_many(flows), ids
-    if first.is_delayed:
-        return await schedule_many(
-            queue, ids, payloads, refuse_invalid_ids(ids), [*map(_terms, options)]
-        ), ids
     if first.key is not None:
         keys, ttl_ms, debounce_ms = [each.key for each in options], first.ttl_ms, first.debounce_ms
+        verdicts, times = refuse_invalid_ids(ids), [*map(_due_time, options)]
         keyed = await enqueue_keyed(
-            queue, ids, payloads, refuse_invalid_ids(ids), keys, ttl_ms, debounce_ms, _lanes(options)
+            queue, ids, payloads, verdicts, keys, ttl_ms, debounce_ms, _lanes(options), times
         )
         return [answer.verdict for answer in keyed], [answer.holder for answer in keyed]
+    if first.is_delayed:
+        terms = [(each.lane or "", *_due_time(each)) for each in options]
+        return await schedule_many(queue, ids, payloads, refuse_invalid_ids(ids), terms), ids
     return await queue.lanes.enqueue_many(zip(_lanes(options), ids, payloads, strict=True)), ids
 
 
@@ -226,7 +229,5 @@ def _lanes(options: Sequence[SendOptions]) -> list[str]:
     return [each.lane or "" for each in options]
 
 
-def _terms(options: SendOptions) -> tuple[str, str, int]:
-    if options.at_ms is None:
-        return options.lane or "", "in", options.delay_ms or 0
-    return options.lane or "", "at", max(0, options.at_ms)
+def _due_time(options: SendOptions) -> tuple[str, int]:
+    return ("in", options.delay_ms or 0) if options.at_ms is None else ("at", max(0, options.at_ms))

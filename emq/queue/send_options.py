@@ -2,16 +2,25 @@
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 from dataclasses import dataclass
 from datetime import datetime
 from functools import cached_property
+from typing import TYPE_CHECKING, TypeAlias
 
 from ..durations import Duration, optional_ms, remaining
 from ..errors import MalformedArgument
 from ..ids import is_valid
 from ..limits import KEY_CHARS
+from ..support.digits import short_repr
 from .validation import encode_payload, require_keys, to_unix_ms
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+Key: TypeAlias = "str | int | UUID"
+"""A task's deduplication key. An integer or a UUID means its text."""
 
 
 @dataclass(frozen=True)
@@ -40,9 +49,10 @@ class SendOptions:
             raise MalformedArgument("delay and at cannot be used together")
         if self.key is None and (self.ttl_ms, self.debounce_ms) != (None, None):
             raise MalformedArgument("ttl and debounce need a key")
-        if self.key is not None and (self.delay_ms, self.at_ms) != (None, None):
+        if self.debounce_ms is not None and (self.delay_ms, self.at_ms) != (None, None):
             raise MalformedArgument(
-                "key cannot be used with delay or at; to delay a job with a key, use debounce"
+                "debounce cannot be used with delay or at, because it is a delay that each call starts again; "
+                "omit debounce to keep the first call's time"
             )
 
     @classmethod
@@ -52,7 +62,7 @@ class SendOptions:
         delay: Duration | None,
         at: datetime | None,
         id: str | None,
-        key: str | None,
+        key: Key | None,
         ttl: Duration | None,
         debounce: Duration | None,
         lane: str | None,
@@ -65,7 +75,7 @@ class SendOptions:
         at_ms = None if at is None else to_unix_ms(at)
         ttl_ms = optional_ms(ttl, "ttl", allow_zero=False)
         if key is not None:
-            require_keys([key], ttl_ms, debounce_ms)
+            require_keys([key := _as_text(key)], ttl_ms, debounce_ms)
             key = _key_of_task(task, key)
         return cls(id, delay_ms, at_ms, key, ttl_ms, debounce_ms, lane)
 
@@ -78,6 +88,19 @@ class SendOptions:
     def is_plain(self) -> bool:
         """Whether the job has no delay, key or lane."""
         return not self.is_delayed and self.key is None and self.lane is None
+
+
+def _as_text(key: object) -> str:
+    if isinstance(key, str):
+        return key
+    if isinstance(key, int) and not isinstance(key, bool):
+        with contextlib.suppress(ValueError):  # Python refuses to convert thousands of digits
+            return str(int(key))  # a member of an enum stands for its value
+    from uuid import UUID  # deferred, because the module is slow to import
+
+    if isinstance(key, UUID):
+        return str(key)
+    raise MalformedArgument(f"a key must be a non-empty string, an integer or a UUID, not {short_repr(key)}")
 
 
 def _key_of_task(task: str, key: str) -> str:

@@ -9,6 +9,7 @@ import sys
 
 import pytest
 
+import emq
 from tests.emq.outbox.shops import AppShop
 from tests.support.releases import NEW, OLD, require
 from tests.support.waiting import eventually
@@ -122,3 +123,26 @@ def test_a_release_takes_over_the_rows_of_the_other(fleet, is_rollback, overnigh
 
     with fleet.worker(second):
         fleet.finish()
+
+
+def test_the_previous_release_leaves_a_keyed_and_delayed_row_and_then_runs_its_job(fleet):
+    shop, schedule = fleet.shop, emq.Keyspace("default").schedule
+    first, _ = (shop.commit(label, key=42, delay=3_600) for label in ("first", "dropped"))
+    shop.commit("plain")
+
+    with fleet.worker(OLD):
+        eventually(lambda: fleet.runs() and all(row.error for row in shop.rows()[:2]))
+    assert [row.sent_ms for row in shop.rows()[:2]] == [None, None]
+    assert first.status() == "pending"
+
+    shop.pass_time(60)  # a refused row is retried after a minute
+    with fleet.worker(NEW):
+        eventually(lambda: [row.job_id for row in shop.rows()] == [first.id])
+    assert first.status() == "scheduled"
+
+    with fleet.worker(OLD):
+        fleet.queue.call(lambda queue: queue.conn.command("ZADD", schedule, "XX", 1, first.id))
+        fleet.labels += ["plain", "first"]
+        fleet.finish()
+    assert fleet.runs() == [["plain", OLD.version], ["first", OLD.version]]
+    assert fleet.queue.call(lambda queue: queue.conn.command("KEYS", "emq:{default}:de:*")) == []

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -64,6 +65,34 @@ async def test_a_restored_call_holds_its_key_for_the_rest_of_its_ttl(shop, jobs,
 
     assert await key_ttl_s(jobs, "report") == pytest.approx(left_s, rel=0.1)
     assert await jobs.pending_size() == 1
+
+
+@pytest.mark.parametrize(("delay_h", "left_h"), [(24, 25), (1, 2)], ids=["not yet due", "overdue"])
+async def test_a_restored_delayed_call_keeps_its_time_and_counts_its_ttl_from_then(
+    shop, jobs, delay_h, left_h
+):
+    first = shop.commit("first", key=7, delay=delay_h * HOUR_S, ttl=3 * HOUR_S)
+    shop.commit("dropped", key="7", ttl=3 * HOUR_S)
+    await shop.relay_once(jobs.conn)
+    shop.pass_time(2 * HOUR_S)
+
+    await shop.lose_everything(jobs.conn)
+    await shop.relay_once(jobs.conn)
+
+    assert await key_ttl_s(jobs, "7") == pytest.approx(left_h * HOUR_S, abs=300)
+    assert [row.job_id for row in shop.rows()] == [first.id]
+    assert await jobs.admin.state(first.id) == ("scheduled" if delay_h > 2 else "pending")
+
+
+async def test_a_restored_call_for_a_future_time_keeps_its_whole_ttl(shop, jobs):
+    shop.commit("first", key=7, at=datetime.now(UTC) + timedelta(hours=1), ttl=HOUR_S)
+    await shop.relay_once(jobs.conn)
+    shop.pass_time(2 * HOUR_S)
+
+    await shop.lose_everything(jobs.conn)
+    await shop.relay_once(jobs.conn)
+
+    assert await key_ttl_s(jobs, "7") == pytest.approx(2 * HOUR_S, abs=300)
 
 
 async def test_a_restored_backlog_with_a_ttl_takes_few_requests(shop, jobs, monkeypatch):

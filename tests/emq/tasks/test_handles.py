@@ -115,7 +115,7 @@ async def test_a_duplicate_returns_the_handle_of_the_existing_job(
         ({"id": "invoice:42"}, "use key"),
         ({"lane": ""}, "a lane must be a name"),
         ({"debounce": 1}, "need a key"),
-        ({"key": "k", "delay": 1}, "use debounce"),
+        ({"key": "k", "delay": 1, "debounce": 1}, "omit debounce"),
     ],
 )
 def test_invalid_options_are_refused(options: dict[str, Any], message: str) -> None:

@@ -97,7 +97,11 @@ def test_a_key_can_have_the_full_documented_length(default_queue: emq.Queue, spa
     assert [handle.duplicate for handle in handles] == [False, False, False, True]
 
 
-@pytest.mark.parametrize("key", ["", 42, "k" * (KEY_CHARS + 1)], ids=["empty", "number", "long"])
+@pytest.mark.parametrize(
+    "key",
+    ["", True, 4.2, b"42", 10**5_000, "k" * (KEY_CHARS + 1)],
+    ids=["empty", "bool", "float", "bytes", "huge", "long"],
+)
 def test_an_invalid_key_is_refused(key: Any) -> None:
     with pytest.raises(MalformedArgument, match="key must be"):
         receipt.using(key=key).prepare()
