@@ -203,14 +203,7 @@ Ratings and targets assume that players do not use this check.
 
 {helped_table}
 
-## Tested bounds
-
-A test checks that:
-
-- players who remember two answers win at least 85% of `first` games;
-- careful players win 80 to 92% of `easy` games, the level of the daily puzzle on weekdays;
-- with the check, players who remember two answers win most of them;
-- each level is clearly harder than the one before.
+`tests/bench/test_balance.py` keeps these rates within bounds.
 """
 _MODULE_TEMPLATE = '''"""Puzzle difficulty: the guesses that simulated players needed.
 

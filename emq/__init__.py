@@ -20,7 +20,6 @@ If that module is ``letters``, ``emq work letters:app`` runs the job. Start with
 - Control retries: `emq.Again`, `emq.Later`, `emq.Dead`, `emq.exponential`
 - Wait for a job, or cancel it: `emq.Died`, `emq.Cancelled`, `emq.Gone`, `emq.WrongState`
 - Handle errors: `emq.EmqError`, `emq.NotSent`, `emq.Uncertain`, `emq.ServerRefused`, `emq.NotLanded`
-- Share workers fairly: `emq.group`
 - Find the age of a job: `emq.parse`
 
 The other names are the types that an app returns, and the low-level API for queues, raw payloads and workers.
@@ -139,7 +138,6 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "Uncertain",
     "ServerRefused",
     "NotLanded",
-    "group",
     "parse",
     # Advanced
     "DONE",
@@ -216,6 +214,7 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "encode",
     "fixed",
     "full_jitter",
+    "group",
     "group_number",
     "is_valid",
     "metrics",

@@ -1,4 +1,4 @@
-"""The levels meet the bounds in docs/contributing/balance.md, played by seeded simulated players."""
+"""Seeded simulated players win each level as often as intended; see docs/contributing/balance.md."""
 
 from __future__ import annotations
 

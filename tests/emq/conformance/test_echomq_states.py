@@ -1,7 +1,25 @@
 """Compatibility of stored state with EchoMQ.
 
 After each operation, every key and field that an EchoMQ node reads is as EchoMQ's own scripts would have left it.
-Comments mark where emq is stricter; docs/contributing/emq/echomq.md gives the reasons.
+Comments mark where emq is stricter. docs/contributing/emq/echomq.md lists the differences that an application notices,
+and these are the others:
+
+- If a batch item gets an unexpected reply, EchoMQ crashes the caller. emq refuses that item.
+- If the ring's first lane is empty, EchoMQ claims nothing. emq tries the next lane.
+- If one group's leases are reaped, EchoMQ examines the queue's first 100 expired jobs. emq examines all.
+- If the queue is paused, EchoMQ checks before the claim. emq checks atomically in the claim.
+- If a waiting id has no row, EchoMQ runs it without a payload. emq drops it.
+- If an inactive job's lease is extended, EchoMQ adds it to ``active``. emq refuses.
+- If a job is settled twice with one token, EchoMQ accepts it while the job waits. emq refuses.
+- If a missing job is retried, EchoMQ reports a stale token. emq reports it as gone.
+- If a lane's job is delayed or removed, EchoMQ leaves a stale count or id. emq updates the lane.
+- If the queue is obliterated, EchoMQ blocks the server, and leaves some keys. emq deletes everything in short calls.
+- If a flow is empty or has an invalid child, EchoMQ never runs the parent. emq refuses the flow.
+- If a child fails its parent, EchoMQ records no reason, and fails one level per delivery. emq records the reason, and
+  fails up to 500 levels.
+- If a parent finishes, EchoMQ keeps its children's results. emq lets them expire.
+- If an event contains a newline, EchoMQ publishes invalid JSON. emq escapes it.
+- If a signal is malformed, EchoMQ delivers no later ones. emq moves it to ``flow:poison``.
 """
 
 from __future__ import annotations
