@@ -47,19 +47,14 @@ class _Process:
 
     Attributes:
         job_counts: for each worker, a function that returns how many jobs it holds or has not settled.
-        trial: the handler call of the latest trial. The trial is in progress until the dispatcher empties that call's
-            ``jobs``, which it does when the call ends or is released.
+        has_trial: returns whether the latest trial is still in progress.
     """
 
     lock: threading.Lock = field(default_factory=threading.Lock)
     job_counts: set[Callable[[], int]] = field(default_factory=set)
-    trial: Call | None = None
+    has_trial: Callable[[], bool] = lambda: False
     began_at: float = 0.0
     is_alone: bool = False
-
-    @property
-    def has_trial(self) -> bool:
-        return self.trial is not None and bool(self.trial.jobs)
 
 
 _process = _Process()
@@ -70,15 +65,21 @@ def in_progress() -> bool:
 
     While that is true, no worker in the process may start another job.
     """
-    return _process.is_alone and _process.has_trial
+    return _process.is_alone and _process.has_trial()
 
 
-def begin_trial(call: Call, *, is_alone: bool) -> bool:
-    """Make a suspect's call the trial of this process. Return false if another trial is in progress."""
+def begin_trial(call: Call, *, is_alone: bool, outlives_timeout: Callable[[str], bool]) -> bool:
+    """Make a suspect's call the trial of this process. Return false if another trial is in progress.
+
+    The trial lasts until the dispatcher empties the call's ``jobs``, which it does when the call ends or is released.
+    A suspect that runs alone is blamed for any crash until it is settled, so its trial also lasts while
+    ``outlives_timeout`` returns true for its id.
+    """
     with _process.lock:
-        if _process.has_trial:
+        if _process.has_trial():
             return False
-        _process.trial, _process.began_at, _process.is_alone = call, time.monotonic(), is_alone
+        _process.has_trial = lambda: bool(call.jobs) or (is_alone and outlives_timeout(call.claim.id))
+        _process.began_at, _process.is_alone = time.monotonic(), is_alone
         call.is_trial = True
         call.require_mark()
         return True

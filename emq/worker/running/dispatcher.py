@@ -289,10 +289,16 @@ class Dispatcher:
     def _try_suspect(self, suspect: Admitted, leased_at: float, start_by: float) -> None:
         """Queue a suspect for its trial, or postpone it if another trial is in progress in this process."""
         (call,), (claim, limit, _) = self._calls.build([suspect], leased_at, start_by), suspect
-        if isolation.begin_trial(call, is_alone=must_run_alone(claim, limit)):
+        is_alone = must_run_alone(claim, limit)
+        if isolation.begin_trial(call, is_alone=is_alone, outlives_timeout=self._outlives_timeout):
             self._enqueue([call])
         else:
             self.settler.settle(call.jobs, {claim.id: isolation.postponement()})
+
+    def _outlives_timeout(self, id: str) -> bool:
+        """Return whether a job that timed out still waits for its thread, and may yet be settled. Thread-safe."""
+        waiting = [ending.id for each in self.settler.overdue if each.timed_out for ending in each.endings]
+        return id in waiting and not self.has_stuck_handler
 
     def _enqueue(self, calls: Sequence[Call]) -> None:
         self._context = copy_context()

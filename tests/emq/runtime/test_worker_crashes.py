@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import sys
+import threading
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from types import SimpleNamespace
@@ -12,6 +13,7 @@ from types import SimpleNamespace
 import pytest
 
 import emq
+from emq.worker.claiming import isolation
 from tests.emq.core.makers import Maker
 from tests.emq.runtime.conftest import enqueued
 from tests.support.log_events import records
@@ -210,6 +212,33 @@ async def test_suspect_that_crashed_in_its_trial_waits_until_the_process_is_idle
             await until(lambda: other.worker.stats.completed == 2)
 
     assert company == [1]
+
+
+@pytest.mark.parametrize("end", ["the thread returns", "the worker is stuck"])
+async def test_suspect_stays_alone_while_its_thread_outlives_the_timeout(make, monkeypatch, end):
+    """The server still blames the suspect for any crash, because the worker holds its lease."""
+    await suspects(make, 1, expiries=3)
+    returns, others = threading.Event(), []
+
+    async def handle(job):
+        if job.payload == b"other":
+            others.append(job.id)
+        else:
+            await asyncio.to_thread(returns.wait, 60)
+
+    options = emq.WorkerOptions(max_attempts=3, timeout_ms=50, lease_ms=600_000, backoff=emq.fixed(ms=600_000))
+    async with running(emq.Worker(make.jobs, handle, options=options)) as worker:
+        try:
+            await until(lambda: bool(worker.stats.overdue))
+            await make.waiting(b"other")
+            assert isolation.in_progress()
+            if end == "the thread returns":
+                returns.set()
+            else:
+                monkeypatch.setattr("emq.worker.running.health.STUCK_AFTER_LEASES", 0)
+            await until(lambda: bool(others))
+        finally:
+            returns.set()
 
 
 @pytest.mark.parametrize("outcome", ["delayed", "released"])
