@@ -89,7 +89,7 @@ def age_calls(worker: Worker, seconds: float) -> None:
 
 def make_late(worker: Worker) -> None:
     """Make the claimed jobs that have not started overdue."""
-    for call in (*worker._dispatcher._waiting_calls, *worker._dispatcher._held_back_calls):
+    for call in (*worker._dispatcher._waiting_calls, *worker._dispatcher._held_back.calls):
         call.start_by = -math.inf
 
 

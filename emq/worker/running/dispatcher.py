@@ -18,7 +18,7 @@ from operator import is_
 from typing import Any, cast
 
 from ...app.job import HeldJob, JobRecords
-from ...results import Again, Claim, Later
+from ...results import Again, Claim
 from ...support.background import in_context, start_task
 from ..claiming import isolation
 from ..claiming.call import Call, CallBuilder
@@ -31,12 +31,13 @@ from ..leasing.lease_keeper import LeaseKeeper
 from ..options import WorkerOptions
 from ..policy import Admitted, Policies
 from ..settling.completer import Completer
-from ..settling.endings import Ending, Postponed, Release
+from ..settling.endings import Ending, Release
 from ..settling.settler import Overdue, Settler
 from ..slots import Slot, SlotPool, on_loop
 from ..workload import Workload
 from .driver import Driver
 from .health import has_stuck_handler
+from .held_back import HeldBack
 from .splitting import Split
 from .tally import Tally
 from .timeouts import Timeouts
@@ -65,14 +66,7 @@ class Dispatcher:
     While handlers are fast, the worker claims jobs in advance, so that a free slot does not have to wait for a claim.
     A job that does not start promptly is released back to the queue, because another worker may be idle.
 
-    A call that has a slot is *held back* in three cases:
-
-    - It is a *trial*, which is the run of a job that is suspected of crashing workers (a *suspect*).
-    - The workers in this process take turns, so that only one of them runs a job at a time.
-    - One of its jobs has only a single attempt.
-
-    A held-back call is *running* once the server has marked its jobs as started. Any other call runs as soon as it has
-    a slot.
+    A call is *running* as soon as it has a slot, unless it is `HeldBack`.
 
     A `Driver` runs blocking calls in their slot's thread, which also ends them and takes the next. The event loop
     must recall that driver before it cancels a call.
@@ -109,8 +103,6 @@ class Dispatcher:
     ) -> None:
         self._work = work
         self._jobs_per_call = jobs_per_call
-        self._starter = starter
-        self._isolator = isolator
         self._completer = completer
         self._options = options
         self._policies = policies
@@ -118,10 +110,10 @@ class Dispatcher:
         fits_batch = batching.fits if batching else None
         are_blocking = (policies.workload if may_drive else Workload()).are_blocking
         self._calls = CallBuilder(jobs_per_call, keeper, records, self._cancel, are_blocking, fits_batch)
-        # Other threads also remove calls from these two collections. Whichever thread removes a call is
-        # responsible for it, so no call is both started and released.
+        # Other threads also remove waiting and held-back calls. Whichever thread removes a call is responsible for
+        # it, so no call is both started and released.
         self._waiting_calls: deque[Call] = deque()
-        self._held_back_calls: set[Call] = set()
+        self._held_back = HeldBack(policies.workload, starter, isolator, self.release_waiting)
         self._call_by_slot: dict[Slot, Call] = {}
         self._starting_slots: set[Slot] = set()
         self._drivers: dict[Slot, Driver] = {}
@@ -227,7 +219,7 @@ class Dispatcher:
     def release_waiting(self) -> None:
         """Release every job that is waiting or held back. Thread-safe."""
         # Threads may be starting the first waiting calls, so take them from the end. No job then overtakes another.
-        calls = [*_take_all(self._held_back_calls.pop), *reversed(_take_all(self._waiting_calls.pop))]
+        calls = [*_take_all(self._held_back.calls.pop), *reversed(_take_all(self._waiting_calls.pop))]
         jobs = [job for call in calls for job in call.jobs]
         for call in calls:
             call.jobs = ()
@@ -249,7 +241,7 @@ class Dispatcher:
 
         The loop guard calls this from its own thread while the event loop is blocked.
         """
-        calls = (*self._held_back_calls.copy(), *self._waiting_calls.copy())
+        calls = (*self._held_back.calls.copy(), *self._waiting_calls.copy())
         if any(time.monotonic() >= call.start_by for call in calls):
             self.release_waiting()
 
@@ -401,58 +393,16 @@ class Dispatcher:
     def _begin(self, slot: Slot, call: Call) -> Coroutine[Any, Any, Outcomes]:
         """Return the coroutine of a call, for the slot's task or its thread to step."""
         if call.is_blocking:
-            return self._call(slot, call)
+            return self._call(call)
         if slot.is_driven:  # another thread has taken the blocking call that this one saw
             return self._begin_on_loop(slot, call)
-        workload = self._policies.workload
-        if call.is_trial or workload.turn or (call.needs_mark and not workload.marks_start):
-            return self._wait_and_call(slot, call)
-        return self._call(slot, call)
+        return self._held_back.run(call, self._call) if self._held_back.applies_to(call) else self._call(call)
 
     async def _begin_on_loop(self, slot: Slot, call: Call) -> Outcomes:
         await on_loop()
         return await self._begin(slot, call)
 
-    async def _wait_and_call(self, slot: Slot, call: Call) -> Outcomes:
-        """Hold a call back until it may start, then call the handler.
-
-        If the call is the trial of a suspect, it first waits until the isolator has prepared the trial. If the workers
-        in this process run only one job at a time between them, it then waits for its turn. Finally, it waits until the
-        server has marked its jobs as started, unless the handler will do that itself.
-        """
-        self._hold_back(call)
-        if call.is_trial and (postponement := await self._isolator.prepare(call)):
-            self._let_go(call, postponement)
-            return {}
-        workload = self._policies.workload
-        async with workload.turn or contextlib.nullcontext():
-            marks_itself = workload.marks_start and not call.is_trial
-            may_start = self._let_go(call, None) if marks_itself else await self._mark_started(call)
-            return await self._call(slot, call) if may_start else {}
-
-    def _hold_back(self, call: Call) -> None:
-        call.override = Release.UNSTARTED
-        self._held_back_calls.add(call)
-
-    async def _mark_started(self, call: Call) -> bool:
-        """Mark the jobs of a held-back call as started, and return whether the call may proceed.
-
-        If the result is false, the call's jobs have already been released back to the queue.
-        """
-        if call.jobs and not await self._starter.mark(call.jobs):
-            self.release_waiting()
-        return self._let_go(call, None)
-
-    def _let_go(self, call: Call, override: Postponed | None) -> bool:
-        """Stop holding a call back. Return false if its jobs were released while it was held back."""
-        try:
-            self._held_back_calls.remove(call)
-        except KeyError:
-            return False
-        call.override, call.blocked_s = override, time.monotonic() - call.started_at
-        return True
-
-    async def _call(self, slot: Slot, call: Call) -> Outcomes:
+    async def _call(self, call: Call) -> Outcomes:
         """Call the handler with the jobs whose leases are still held."""
         jobs, self._allowed_wait_s = call.jobs, MAX_WAIT_S
         if len(jobs) != 1 or not jobs[0].lease.held:
@@ -467,9 +417,8 @@ class Dispatcher:
                 failure = error  # inside this block, the exception of each part would be chained to it
             if not call.may_split or call.is_cancelled:
                 return failure.outcomes(jobs)
-            return await Split(call, partial(self._run_part, slot), partial(self._end_part, call)).finish(
-                failure
-            )
+            split = Split(call, partial(self._run_part, cast(Slot, call.slot)), partial(self._end_part, call))
+            return await split.finish(failure)
         except Interrupted:
             call.override = call.override or Release.INTERRUPTED
             return {}
@@ -485,36 +434,8 @@ class Dispatcher:
         await asyncio.sleep(0)  # a handler that never suspends would block the loop until the last part
         return await self._work(jobs)
 
-    async def _start_with(self, slot: Slot, first_checkpoint: Awaitable[bool]) -> None:
-        """Implement `emq.worker.slots.start_with`.
-
-        While the checkpoint is being stored, the job counts as not started: it cannot time out, and a shutdown
-        releases it.
-        """
-        call = self._call_by_slot.get(slot)
-        if call is None or call.override or not call.needs_mark:
-            await first_checkpoint
-            return
-        call.override = Release.UNSTARTED
-        try:
-            if not await first_checkpoint:
-                await self._mark_running(call)
-        except Exception:
-            call.override = None
-            raise
-        call.override, call.blocked_s = None, time.monotonic() - call.started_at
-
-    async def _mark_running(self, call: Call) -> None:
-        """Record on the server that a job has started, from within the job's running handler.
-
-        This is needed if the job's first checkpoint was meant to set the mark, but was not stored.
-
-        Raises:
-            Later: the job could not be marked, and has been released back to the queue. The exception ends the handler.
-        """
-        self._hold_back(call)
-        if not await self._mark_started(call):
-            raise Later(0)
+    def _start_with(self, slot: Slot, first_checkpoint: Awaitable[bool]) -> Awaitable[None]:
+        return self._held_back.start_with(self._call_by_slot.get(slot), first_checkpoint)
 
     # The end of a call
 

@@ -226,7 +226,9 @@ async def test_suspect_stays_alone_while_its_thread_outlives_the_timeout(make, m
         else:
             await asyncio.to_thread(returns.wait, 60)
 
-    options = emq.WorkerOptions(max_attempts=3, timeout_ms=50, lease_ms=600_000, backoff=emq.fixed(ms=600_000))
+    options = emq.WorkerOptions(
+        max_attempts=3, timeout_ms=50, lease_ms=600_000, backoff=emq.fixed(ms=600_000)
+    )
     async with running(emq.Worker(make.jobs, handle, options=options)) as worker:
         try:
             await until(lambda: bool(worker.stats.overdue))
