@@ -133,7 +133,7 @@ def each(handler: EachHandler, middleware: Sequence[Middleware], delay_of: Calla
         (job,) = jobs
         try:
             answer = await handler(job)
-            return {job.id: DONE if answer is None else outcome_reader.outcome(job, answer)}
+            return {job.id: DONE if answer is DONE or answer is None else outcome_reader.outcome(job, answer)}
         except BaseException as error:
             return {job.id: outcome_for_error(_as_failure(error, jobs), jobs, delay_of)}
 

@@ -8,6 +8,8 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from itertools import groupby, repeat
+from operator import attrgetter
+from typing import TypeVar
 
 from ...app.job import HeldJob, JobRecords
 from ...app.lease import Lease
@@ -17,6 +19,10 @@ from ..leasing.lease_keeper import LeaseKeeper
 from ..policy import Admitted
 from ..settling.endings import Postponed, Release
 from ..slots import Slot
+
+T = TypeVar("T")
+
+_get_id, _get_token, _get_on_lost = attrgetter("id"), attrgetter("token"), attrgetter("on_lease_lost")
 
 
 @dataclass(eq=False, slots=True)
@@ -131,18 +137,22 @@ class CallBuilder:
         claims, limits, timeouts = zip(*admitted, strict=True)
         firsts = claims[::size]
         calls = list(map(Call, firsts, repeat(start_by), repeat(self.cancel), self.are_blocking(firsts)))
-        held = [
-            (claim.id, claim.token, calls[index // size].on_lease_lost) for index, claim in enumerate(claims)
-        ]
+        owners = calls if size == 1 else [call for call in calls for _ in range(size)]
+        held = zip(map(_get_id, claims), map(_get_token, claims), map(_get_on_lost, owners), strict=False)
         jobs = _held_jobs(claims, limits, self.keeper.track_many(held, leased_at), self.records)
-        has_options = min(timeouts) < math.inf or 1 in limits
-        for index, call in zip(range(0, len(claims), size), calls, strict=True):
-            call.jobs = jobs[index : index + size]
-            if has_options:
-                call.timeout_s = max(timeouts[index : index + size])
-                if 1 in limits[index : index + size]:
+        for call, own_jobs in zip(calls, _in_groups(jobs, size), strict=True):
+            call.jobs = own_jobs
+        if min(timeouts) < math.inf or 1 in limits:
+            groups = zip(calls, _in_groups(timeouts, size), _in_groups(limits, size), strict=True)
+            for call, own_timeouts, own_limits in groups:
+                call.timeout_s = max(own_timeouts)
+                if 1 in own_limits:
                     call.require_mark()
         return calls
+
+
+def _in_groups(items: Sequence[T], size: int) -> Iterable[Sequence[T]]:
+    return zip(items) if size == 1 else [items[start : start + size] for start in range(0, len(items), size)]
 
 
 def _held_jobs(

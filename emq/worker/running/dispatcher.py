@@ -341,7 +341,7 @@ class Dispatcher:
             context = copy_context()
             # A thread gains nothing by driving one call if it must give the slot back for the next.
             is_driven = call.is_blocking and self._is_next_blocking()
-            self._end_call(slot, await (self._drive if is_driven else self._begin)(slot, call))
+            self._end_call(slot, await (self._drive(slot, call) if is_driven else self._begin(slot, call)))
             if (
                 slot.task.cancelling()
                 or slot.threads
@@ -396,7 +396,10 @@ class Dispatcher:
             return self._call(call)
         if slot.is_driven:  # another thread has taken the blocking call that this one saw
             return self._begin_on_loop(slot, call)
-        return self._held_back.run(call, self._call) if self._held_back.applies_to(call) else self._call(call)
+        workload = self._policies.workload
+        if call.is_trial or workload.turn or (call.needs_mark and not workload.marks_start):
+            return self._held_back.run(call, self._call)
+        return self._call(call)
 
     async def _begin_on_loop(self, slot: Slot, call: Call) -> Outcomes:
         await on_loop()

@@ -43,11 +43,6 @@ class HeldBack:
         self._release_unstarted = release_unstarted
         self.calls: set[Call] = set()
 
-    def applies_to(self, call: Call) -> bool:
-        """Return whether a call must start through `run`."""
-        workload = self._workload
-        return bool(call.is_trial or workload.turn or (call.needs_mark and not workload.marks_start))
-
     async def run(self, call: Call, start: Callable[[Call], Awaitable[Outcomes]]) -> Outcomes:
         """Hold a call back until it may start, and return the outcomes of ``start``.
 

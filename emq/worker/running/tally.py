@@ -156,13 +156,15 @@ class Tally:
         A thread never waits for the lock, because threads that queue up behind one then switch after every job. It
         leaves its call to the thread that has the lock instead.
         """
-        self._uncounted.append((jobs, outcomes, ended_at, duration_s))
-        while self._uncounted and self._lock.acquire(False):
+        uncounted, lock = self._uncounted, self._lock
+        uncounted.append((jobs, outcomes, ended_at, duration_s))
+        while uncounted and lock.acquire(False):
             try:
-                if self._uncounted:
-                    self._count(*self._uncounted.popleft())
+                if uncounted:
+                    jobs, outcomes, ended_at, duration_s = uncounted.popleft()
+                    self._count(jobs, outcomes, ended_at, duration_s)
             finally:
-                self._lock.release()
+                lock.release()
 
     def _count(self, jobs: Sequence[HeldJob], outcomes: Outcomes, ended_at: float, duration_s: float) -> None:
         # This runs for every job, so it handles a single job that completed inline instead of calling `_add_runs`.

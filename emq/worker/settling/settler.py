@@ -91,12 +91,13 @@ class Settler:
     def settle(self, jobs: Sequence[HeldJob], outcomes: Outcomes) -> None:
         """Settle each job with its outcome. Drop a job that has none, or whose lease is lost."""
         for job in jobs:
+            lease = job.lease
             if (
-                outcomes.get(job.id) is not DONE
-                or job.lease.kept_id_ms > self._completer.remember_ms
-                or job.lease.retention.result_ms is not None
-                or job.lease.retention.history is not None
-                or not job.lease.held
+                outcomes.get(lease.id) is not DONE
+                or lease.kept_id_ms > self._completer.remember_ms
+                or lease.retention.result_ms is not None
+                or lease.retention.history is not None
+                or not lease.held
             ):
                 self._completer.settle(self._endings(jobs, outcomes))
                 return

@@ -125,9 +125,9 @@ class TaskWorkload(Workload):
         return None
 
     async def run(self, job: HeldJob) -> object:
-        runner, values = self._read_call(job.payload)
+        runner, values = self._read_call(payload := job.payload)
         retention = runner.retention
-        if (claim := current_claim()) is not None and claim.payload is not job.payload:
+        if (claim := current_claim()) is not None and claim.payload is not payload:
             self._require_same_options(runner, claim.payload)
             if name := task_name(claim.payload):  # the job's handle belongs to the task that was enqueued
                 retention = retention._replace(task=name.encode())
