@@ -207,6 +207,7 @@ class Admin:
     ) -> int:
         """Delete the records that match every given filter of :meth:`completed`, and return their number.
 
+        Here, ``text`` does not match part of a longer word, number or email address, which may be someone else's.
         Unfinished jobs, dead letters and results are not changed, and a job that completes later leaves a new record.
 
         Raises:

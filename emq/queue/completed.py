@@ -78,7 +78,7 @@ class CompletedJobs:
     async def forget(self, *, task: str = "", id: str = "", text: str = "") -> int:
         """Delete the matching records, and return their number. An empty argument matches every record."""
         _require_text(task=task, id=id, text=text)
-        pattern, matches, count = f"{gate(id)} *" if id else "*", text_matcher(text), 0
+        pattern, matches, count = f"{gate(id)} *" if id else "*", text_matcher(text, is_whole=True), 0
         for name in [task] if task else await self._starts(""):
             key = self._keys.history(name)
             async for page in self._scan_pages(key, pattern):

@@ -10,6 +10,7 @@ A record has these lines. The server appends the lines of the log; see lua/share
 from __future__ import annotations
 
 import json
+import re
 import unicodedata
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -32,6 +33,9 @@ _SHORTENINGS = ((500, 200), (100, 100), (60, 20), (30, 5))
 _ELLIPSIS = "…"
 
 _dumps = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), check_circular=False).encode
+
+_WORD_CHARACTERS = ("[0-9]", "[a-z\u00df-\u052f]")
+"""Digits, and the letters of the Latin, Greek and Cyrillic alphabets. A run of either kind is one word."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,13 +94,17 @@ def decode_record(task: str, record: bytes, finished_ms: int) -> CompletedJob | 
         return None
 
 
-def text_matcher(text: str) -> Callable[[bytes], bool]:
+def text_matcher(text: str, *, is_whole: bool = False) -> Callable[[bytes], bool]:
     """Return a test of whether a record's lane, arguments, result or log contain ``text``.
 
     Case, the Unicode form and spaces around ``text`` make no difference. Names of parameters and fields are not
     searched, or "Tom" would match every record that has a ``customer``.
+
+    Args:
+        is_whole: whether to reject a match that is part of a longer word, number or email address.
     """
     wanted = _folded(text.strip())
+    search = re.compile(_whole(wanted) if is_whole else re.escape(wanted)).search
     escaped = _dumps(wanted)[1:-1]
 
     def matches(record: bytes) -> bool:
@@ -106,7 +114,7 @@ def text_matcher(text: str) -> Callable[[bytes], bool]:
         if not wanted or (job := decode_record("", record, 0)) is None:
             return True
         arguments = [*job.arguments.values()] if isinstance(job.arguments, dict) else job.arguments
-        return _contains([job.lane, arguments, job.result, job.log], wanted)
+        return _contains([job.lane, arguments, job.result, job.log], wanted, search)
 
     return matches
 
@@ -115,7 +123,16 @@ def _folded(text: str) -> str:
     return unicodedata.normalize("NFC", text.casefold())
 
 
-def _contains(value: object, wanted: str) -> bool:
+def _whole(wanted: str) -> str:
+    """Return a pattern for folded text that nothing continues. Scripts such as Chinese have no word boundaries."""
+    before = next((f"(?<!{kind})" for kind in _WORD_CHARACTERS if re.match(kind, wanted[:1])), "")
+    after = next((f"(?!{kind})" for kind in _WORD_CHARACTERS if re.match(kind, wanted[-1:])), "")
+    if "@" in wanted[1:]:
+        before, after = "(?<![a-z0-9_.+-])", after and "(?![.-]?[a-z0-9])"
+    return before + re.escape(wanted) + after
+
+
+def _contains(value: object, wanted: str, search: Callable[[str], object]) -> bool:
     """Return whether a JSON value contains folded text. A key that could be a field's name must equal that text."""
     pending = [value]
     while pending:
@@ -124,7 +141,7 @@ def _contains(value: object, wanted: str) -> bool:
             pending += value.values()
         elif isinstance(value, list):
             pending += value
-        elif value is not None and wanted in _folded(str(value)):
+        elif value is not None and search(_folded(str(value))):
             return True
     return False
 

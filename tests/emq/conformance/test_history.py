@@ -185,10 +185,15 @@ async def test_forgetting_removes_the_text_from_every_record(jobs, keys, monkeyp
         ("Tom", {"order": {"customer_id": 7}}, False),
         ("args", {"args": [1], "kwargs": {}}, False),
         ("null", {"to": None}, False),
-        ("Tom", {"customer": "Tomas"}, True),
+        ("Tom", {"customer": "Tomas and Tom's dog"}, True),
         ("Tom", {"scores": {"tom": 7}}, True),
         ("ada@", {"sent": {"ada@example.org": True}}, True),
-        ("149", {"order": 1149}, True),
+        ("1149", {"order": 1149}, True),
+        ("1149", {"file": "order1149_v2.pdf"}, True),
+        ("ada@example.org", {"to": "Ada <ada@example.org>."}, True),
+        ("ada@example.org", {"to": "\u7ed9ada@example.org\u7684"}, True),
+        ("@ada", {"text": "hi@ada!"}, True),
+        ("\u674e\u660e", {"text": "\u7ed9\u674e\u660e\u7684"}, True),
         (" ada@example.org\n", {"to": "ada@example.org"}, True),
         ("Jos\u00e9", {"to": "JOSE\u0301"}, True),
         ("Jose\u0301", {"to": "Jos\u00e9"}, True),
@@ -200,6 +205,27 @@ async def test_text_matches_what_people_wrote_and_not_the_names_of_fields(jobs, 
 
     assert len(await jobs.admin.completed(text=text)) == is_match
     assert await jobs.admin.forget_completed(text=text) == is_match
+
+
+@pytest.mark.parametrize(
+    ("text", "value"),
+    [
+        ("Tom", "Tomas"),
+        ("Zo", "Zo\u00eb"),
+        ("149", 1149),
+        ("149", 1490),
+        ("ada@example.org", "nada@example.org"),
+        ("ada@", "b.ada@example.org"),
+        ("ada@example.co", "ada@example.com"),
+        ("ada@example.co", "ada@example.co.uk"),
+    ],
+    ids=ascii,
+)
+async def test_part_of_a_word_finds_a_record_but_does_not_delete_it(jobs, text, value):
+    await record(jobs, [{"to": value}])
+
+    assert await jobs.admin.forget_completed(text=text) == 0
+    assert len(await jobs.admin.completed(text=text)) == 1
 
 
 async def test_a_filter_that_would_match_everything_or_is_malformed_is_refused(jobs):
