@@ -205,6 +205,16 @@ def work(
             help="Replace a process after N jobs, without interrupting them. Implies --processes 1 by default.",
         ),
     ] = None,
+    max_memory: Annotated[
+        int | None,
+        typer.Option(
+            min=1,
+            metavar="MIB",
+            help="Replace a process whose resident memory is above this many MiB when a job ends, without interrupting "
+            "its other jobs. Each child of a task with process=True has the same limit. "
+            "Implies --processes 1 by default; needs psutil.",
+        ),
+    ] = None,
     liveness: Annotated[
         str,
         typer.Option(
@@ -249,7 +259,7 @@ def work(
     for queue in queues or ():
         Keyspace(queue)  # reject an invalid name before waiting for the server
     parse_url(url)
-    if max_jobs is not None:
+    if max_jobs or max_memory:
         processes = processes or 1  # only a supervisor can replace a process
     config = Config(
         handler=handler,
@@ -272,6 +282,7 @@ def work(
         rerun_interrupted=rerun_interrupted,
         remember_ms=to_ms(remember, "--remember"),
         max_jobs=max_jobs,
+        max_memory_mib=max_memory,
         liveness=parse_host_and_port(liveness, "--liveness") if liveness else None,
         keep_dead_ms=optional_ms(keep_dead, "--keep-dead"),
         beat_ms=round(poll * 1_000),
@@ -298,9 +309,10 @@ def work(
 
 def _supervise(config: Config, processes: int) -> tuple[Totals, bool]:
     if os.name != "posix":
+        limit_flag = "--max-jobs" if config.max_jobs else "--max-memory" if config.max_memory_mib else None
         raise typer.BadParameter(
             "needs Linux, macOS or another Unix; start separate workers without it",
-            param_hint="--max-jobs" if config.max_jobs else "--processes",
+            param_hint=limit_flag or "--processes",
         )
     if processes > 1 and os.environ.get("EMQ_NODE"):
         raise typer.BadParameter(

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from ..queue.queue import Queue
     from ..results import Claim, Unrunnable
     from .batching import Batching
+    from .memory_limit import MemoryLimit
     from .options import JobPolicy
 
 
@@ -74,6 +75,9 @@ class Workload:
 
     def log_setup(self) -> None:
         """Log what the tasks' framework found at startup. `emq work` calls this once it has set up logging."""
+
+    def limit_children(self, limit: MemoryLimit) -> None:
+        """Replace each child process that is above this limit when its job ends."""
 
     def batching(self, queue: str) -> Batching | None:
         """Return how to serve a queue, if a batch task owns it."""

@@ -53,6 +53,7 @@ class Config:
     rerun_interrupted: bool = False
     remember_ms: int = REMEMBER_MS
     max_jobs: int | None = None
+    max_memory_mib: int | None = None
     liveness: tuple[str, int] | None = None
     overlap: bool = False  # whether the supervisor can start a replacement while the process is still running
     keep_dead_ms: int | None = None

@@ -27,6 +27,7 @@ from ...support.standard_input import withholding_input
 from ...sync.direct import one_line_per_producer
 from ...worker import interruptions
 from ...worker.leasing.monkey_patches import require_unpatched
+from ...worker.memory_limit import MemoryLimit
 from ...worker.options import CONCURRENCY, WorkerOptions
 from ...worker.running.finishing import Finishing
 from ...worker.slots import has_busy_threads
@@ -74,6 +75,8 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
     check_batch_flag(config, handler)
     config = apply_workload(config, Workload.of(handler), has_url_variable)
     Workload.of(handler).log_setup()
+    if config.max_memory_mib:
+        Workload.of(handler).limit_children(MemoryLimit(config.max_memory_mib))
     _allow_files(len(config.queues), options.concurrency or CONCURRENCY)
     if config.shows_jobs and not (jobs_log := logging.getLogger("emq.jobs")).level:
         jobs_log.setLevel(logging.DEBUG)
@@ -148,7 +151,7 @@ async def _serve(
     report: Callable[..., object],
 ) -> Totals:
     def make_worker(queue: Queue) -> GroupedWorker:
-        middleware = [retirement.count_jobs, *options.middleware] if config.max_jobs else options.middleware
+        middleware = [*retirement.middleware, *options.middleware]
         worker_options = replace(
             options, middleware=middleware, lifespan=lambda: contextlib.nullcontext(state)
         )

@@ -1,8 +1,9 @@
-"""Ends a worker process without interrupting its jobs, after ``--max-jobs`` or when a handler is stuck."""
+"""Ends a worker process without interrupting its jobs, at ``--max-jobs`` or ``--max-memory``, or when it is stuck."""
 
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
 import math
 import threading
@@ -11,11 +12,18 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 from ...app.job import HeldJob
+from ...app.middleware import Middleware
+from ...worker.memory_limit import MemoryLimit
 from ...worker.slots import current_call, on_loop
 from .config import Config
 from .group import WorkerGroup
 
 POLL_INTERVAL_S = 0.1
+
+MEMORY_INTERVAL_S = 0.001
+"""The shortest time between two readings of the process's memory, because a reading costs as much as a short job.
+A process can fill only a few MiB in this time, however many jobs it runs.
+"""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -26,6 +34,9 @@ class Retirement:
     Args:
         report: sends a message to the supervisor.
         stop: starts an ordinary shutdown, with the grace period.
+
+    Attributes:
+        middleware: enforces the limits. It is empty if there are none.
     """
 
     def __init__(
@@ -39,13 +50,22 @@ class Retirement:
         self._lock = threading.Lock()
         self._is_stuck = False
         self._has_begun = asyncio.Event()
+        self._loop = asyncio.get_running_loop()
+        self._memory_limit = MemoryLimit(config.max_memory_mib) if config.max_memory_mib else None
+        self._read_memory_at = 0.0
+        self._is_too_large = False
+        self.middleware: list[Middleware] = []
+        if config.max_memory_mib:
+            self.middleware.append(self._watch_memory)
+        if config.max_jobs:
+            self.middleware.append(self._count_jobs)
 
     @property
     def has_begun(self) -> bool:
         """Whether the process is retiring."""
         return self._has_begun.is_set()
 
-    async def count_jobs(self, given: Any, call_next: Callable[[Any], Awaitable[Any]]) -> Any:
+    async def _count_jobs(self, given: Any, call_next: Callable[[Any], Awaitable[Any]]) -> Any:
         """A middleware that retires the process when its last allowed job starts. It may run in a job's thread."""
         call = current_call()
         if call is None or call.part:  # the jobs of a part were counted with their batch
@@ -68,6 +88,42 @@ class Retirement:
                 "this process has started %d jobs, and is replaced once they have finished",
                 started_jobs,
                 extra={"event_key": "emq.work.max_jobs"},
+            )
+            self._begin()
+
+    async def _watch_memory(self, given: Any, call_next: Callable[[Any], Awaitable[Any]]) -> Any:
+        """A middleware that retires the process if it is too large when a job ends. It may run in a job's thread.
+
+        Nothing is measured before the first job, so a limit below the process's initial size still lets jobs run.
+        """
+        call = current_call()
+        if self._is_too_large and call is not None and not call.part:  # a batch that has begun must finish
+            call.decline()  # a thread has taken it before the workers could stop
+            return None
+        try:
+            return await call_next(given)
+        finally:
+            self._check_memory()
+
+    def _check_memory(self) -> None:
+        if (
+            self._memory_limit is None
+            or self._is_too_large
+            or (now := time.monotonic()) < self._read_memory_at
+        ):
+            return
+        self._read_memory_at = now + MEMORY_INTERVAL_S
+        if size_mib := self._memory_limit.exceeding_mib():
+            self._is_too_large = True
+            with contextlib.suppress(RuntimeError):  # an abandoned job's thread can outlive the event loop
+                self._loop.call_soon_threadsafe(self._retire_at_size, size_mib)
+
+    def _retire_at_size(self, size_mib: int) -> None:
+        if not self._group.is_stopping:
+            log.info(
+                "this process uses %d MiB, which is above --max-memory, and is replaced once its jobs have finished",
+                size_mib,
+                extra={"event_key": "emq.work.max_memory"},
             )
             self._begin()
 

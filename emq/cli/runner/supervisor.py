@@ -1,10 +1,10 @@
 """Runs several worker processes, replaces those that crash, get stuck or retire, and stops them together.
 
 The first process starts alone, and the others once it is ready. If one fails to start, all are stopped. A process that
-exits is restarted after a backoff. One that retires, because it is stuck or has reached ``--max-jobs``, is replaced
-when it exits, or after ``--grace`` if it is still running jobs then. One that stays silent for three leases, and at
-least five seconds, is killed after printing its stacks. A second signal, or ``kill -9``, ends the supervisor at once,
-and its workers with it.
+exits is restarted after a backoff. One that retires, because it is stuck or has reached ``--max-jobs`` or
+``--max-memory``, is replaced when it exits, or after ``--grace`` if it is still running jobs then. One that stays
+silent for three leases, and at least five seconds, is killed after printing its stacks. A second signal, or
+``kill -9``, ends the supervisor at once, and its workers with it.
 """
 
 from __future__ import annotations

@@ -19,6 +19,7 @@ from ...queue.queue import Queue
 from ...results import WAIT_FOR_WORKER
 from ...support.stamps import with_stamp
 from ...support.wrappers import wrapper_above
+from ..memory_limit import MemoryLimit
 from ..workload import Workload
 from .batch_runner import BatchRunner
 from .processes import ProcessPool, ProcessRunner, system_refusal
@@ -94,6 +95,9 @@ class AppWorkload(TaskWorkload):
 
     def refusal_of_queue(self, queue: str) -> str | None:
         return _first_refusal(task for task in self._tasks if task.queue_name == queue)
+
+    def limit_children(self, limit: MemoryLimit) -> None:
+        self._processes.memory_limit = limit
 
     def why_unknown(self, name: str) -> str:
         return _first_refusal(task for task in self._tasks if task.name == name) or super().why_unknown(name)

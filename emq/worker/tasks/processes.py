@@ -1,8 +1,8 @@
 """Runs tasks in child processes that can be killed.
 
 `ProcessPoolExecutor` is unsuitable: it cannot stop a running call, and one crash fails all of its calls. Here each
-child runs one job at a time and is reused unless its task has raised an error. The child's code is in
-`emq.worker.tasks.child`.
+child runs one job at a time and is reused unless its task has raised an error or it has grown too large. The child's
+code is in `emq.worker.tasks.child`.
 """
 
 from __future__ import annotations
@@ -29,6 +29,7 @@ from ...errors import MalformedArgument, ProcessDied
 from ...queue.running_job import RunningJob, running_job
 from ...results import DONE, Again
 from ...support.subprocesses import describe_exit, python_command
+from ..memory_limit import MemoryLimit
 from ..options import JobPolicy
 from .child_protocol import (
     LENGTH_PREFIX,
@@ -46,6 +47,8 @@ does count towards the worker's ``timeout_ms``."""
 
 CHILD_OPTIONS = ("strict",)
 """The options that are sent to a child, as JSON. All others take effect in the worker."""
+
+log: logging.Logger = logging.getLogger("emq.worker")
 
 _IS_UNIX = os.name == "posix"
 
@@ -118,9 +121,14 @@ def _locate(task: TaskDefinition[..., ..., Any]) -> Location:
 
 
 class ProcessPool:
-    """Starts child processes on demand. The worker's concurrency limits their number."""
+    """Starts child processes on demand. The worker's concurrency limits their number.
+
+    Attributes:
+        memory_limit: if a child is above it when its job ends, the child is not reused.
+    """
 
     def __init__(self) -> None:
+        self.memory_limit: MemoryLimit | None = None
         self._idle_children: list[_Child] = []
 
     async def run(self, source: _Source, payload: bytes, timeout_ms: int | None) -> object:
@@ -134,6 +142,14 @@ class ProcessPool:
         too_slow = Again(error=f"the task took longer than {timeout_ms} ms, so its process was killed")
         reply = await child.ask(payload, None if timeout_ms is None else timeout_ms / 1_000, too_slow)
         if is_error(reply):  # it may have left the process broken, as a failed GPU call does
+            await child.kill()
+        elif self.memory_limit and (size_mib := self.memory_limit.exceeding_mib(child.pid)):
+            log.info(
+                "the child process of task %s uses %d MiB, which is above --max-memory, and is replaced",
+                source[0].name,
+                size_mib,
+                extra={"event_key": "emq.work.child_max_memory"},
+            )
             await child.kill()
         else:
             self._idle_children.append(child)
@@ -170,6 +186,7 @@ class _Child:
                 start_new_session=True,
             )
             on_failure.pop_all()
+        self.pid: int = self._process.pid
         self._channel.setblocking(False)
         # The finalizer kills the child and closes its sockets. It runs on `kill`, at garbage collection or at exit.
         self._finalize = weakref.finalize(self, _reap, os.getpid(), self._process, self._channel, lifeline)

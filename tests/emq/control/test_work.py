@@ -333,6 +333,7 @@ def test_every_queue_name_is_checked_before_connecting() -> None:
         "--prefetch -1",
         "--processes 0",
         "--max-jobs 0",
+        "--max-memory 0",
         "--liveness soon",
         *(f"--remember {wrong}" for wrong in ("-1", "inf", "nan")),
         "--log-level loud",

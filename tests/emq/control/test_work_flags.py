@@ -67,6 +67,7 @@ FLAGS = {
     "--json": [],
     "--remember": ["0"],
     "--max-jobs": ["2"],
+    "--max-memory": ["1"],
     "--liveness": ["0"],
     "--keep-dead": ["60"],
     "--reload": [],

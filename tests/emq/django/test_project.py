@@ -91,6 +91,20 @@ def test_tasks_survive_dropped_connections(empty_postgres_url: str, valkey_url: 
 
 
 @pytest.mark.thorough
+def test_worker_command_replaces_a_process_above_max_memory(emq_server: str) -> None:
+    env = {"DJANGO_SETTINGS_MODULE": "demo.settings", "REDIS_URL": emq_server}
+    command = [sys.executable, "-m", "django", "emq_worker", "--max-memory", "1"]
+    with subprocess.Popen(command, cwd=PROJECT, env=os.environ | env) as worker:
+        try:
+            results = json.loads(python("use_worker.py", **env))
+        finally:
+            worker.terminate()
+
+    assert (worker.returncode, [result["value"] for result in results]) == (0, [3, 3, 3])
+    assert len({worker for result in results for worker in result["workers"]}) == 3
+
+
+@pytest.mark.thorough
 def test_worker_command_supervises_processes_and_stops_on_sigterm(emq_server: str) -> None:
     env = {"DJANGO_SETTINGS_MODULE": "demo.settings", "REDIS_URL": emq_server}
     command = [sys.executable, "-m", "django", "emq_worker", "--max-jobs", "2"]
