@@ -12,8 +12,8 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 from ...app.job import HeldJob
-from ...app.middleware import Middleware
 from ...worker.memory_limit import MemoryLimit
+from ...worker.options import Middleware
 from ...worker.slots import current_call, on_loop
 from .config import Config
 from .group import WorkerGroup
