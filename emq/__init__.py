@@ -20,7 +20,6 @@ If that module is ``letters``, ``emq work letters:app`` runs the job. Start with
 - Control retries: `emq.Again`, `emq.Later`, `emq.Dead`, `emq.exponential`
 - Wait for a job, or cancel it: `emq.Died`, `emq.Cancelled`, `emq.Gone`, `emq.WrongState`
 - Handle errors: `emq.EmqError`, `emq.NotSent`, `emq.Uncertain`, `emq.ServerRefused`, `emq.NotLanded`
-- Find the age of a job: `emq.parse`
 
 The other names are the types that an app returns, and the low-level API for queues, raw payloads and workers.
 `emq.errors` has every exception, and `emq.testing` the pytest fixtures.
@@ -138,7 +137,6 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "Uncertain",
     "ServerRefused",
     "NotLanded",
-    "parse",
     # Advanced
     "DONE",
     "DUPLICATE",
@@ -220,6 +218,7 @@ __all__ = [  # noqa: RUF022 (the core API comes first)
     "metrics",
     "mint",
     "mint_many",
+    "parse",
     "send_until_landed",
     "set_node",
     "slot",

@@ -137,6 +137,20 @@ class Children:
 
 
 @dataclass(frozen=True, slots=True)
+class Death:
+    """The job whose death an ``on_dead`` task is running for.
+
+    Attributes:
+        id, queue: where its dead letter is, unless that has been requeued or deleted since.
+        error: why it died, such as ``OSError: the disk is full``. The dead letter also has the traceback.
+    """
+
+    id: str
+    queue: str
+    error: str
+
+
+@dataclass(frozen=True, slots=True)
 class Counts:
     """The number of jobs in each state, and totals of finished jobs.
 

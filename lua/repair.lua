@@ -67,8 +67,9 @@ local function restore(id, state, group, new_state)
   local row = base .. 'job:' .. id
   if new_state == 'dead' then
     if state ~= 'dead' then
-      record_death(base, id)
-      redis.call('HSET', row, 'last_error', 'the count of its unfinished children was lost', 'dead_at', digits(now))
+      local reason = 'the count of its unfinished children was lost'
+      record_death(base, id, reason)
+      redis.call('HSET', row, 'last_error', reason, 'dead_at', digits(now))
     end
     redis.call('ZADD', base .. 'dead', 0, id)
   elseif group then

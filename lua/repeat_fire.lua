@@ -9,6 +9,7 @@ ARGV   1 name     string  the repeat's name
        4 new      string  JOB id of its job
        5 lane     string  the lane of the task that the payload calls, or ''; for an undeclared repeat without a lane
        6 unsure   int     1 to use that lane only while a worker declares a limit or a rate for it; else 0
+       7 scheduled string the payload member that says when the job was due, with its comma; only a task's call gets it
 BUILT  repeat     zset    name -> next time of repeats with an interval
        cron       zset    the same for repeats with a cron expression
        repeat:<name> hash the repeat
@@ -31,12 +32,27 @@ REPLY  1                  enqueued
 FULL   refused: it admits new work
 ]]
 local pending, base = KEYS[1], KEYS[2]
-local name, due, following, new, lane, unsure = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
+local name, due, following, new, lane, unsure, scheduled = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7]
 
 -- include: number
 -- include: branded
 -- include: create
 -- include: unfinished
+
+-- Put `scheduled` into a task's call, before its stamp and its trace context. An argument with the name of one of those
+-- members never matches, because one more brace follows it.
+local function with_due_time(payload)
+  local is_call = string.sub(payload, 1, 9) == '{"task":"' and string.find(payload, '","arguments":{', 1, true)
+  if not is_call or string.sub(payload, -1) ~= '}' then
+    return payload
+  end
+  local tail = math.max(1, #payload - 16384) -- matching a pattern in all of a large payload would block other clients
+  local start = string.find(payload, ',"project":"[^"]*"}$', tail)
+    or string.find(payload, ',"project":"[^"]*","trace":{[^{}]*}}$', tail)
+    or string.find(payload, ',"trace":{[^{}]*}}$', tail)
+    or #payload
+  return string.sub(payload, 1, start - 1) .. scheduled .. string.sub(payload, start)
+end
 
 local is_extra = due == 'now'
 due, following = whole(due), whole(following)
@@ -88,7 +104,7 @@ elseif is_declared then -- other repeats keep exactly EchoMQ's fields
   piles_up = third ~= '' and is_unfinished(base, first) and is_unfinished(base, second) and is_unfinished(base, third)
   redis.call('HSET', base .. 'repeat:' .. name, 'recent', new .. ' ' .. first .. ' ' .. second)
 end
-create_job(base, new, payload, group and is_branded(group) and group or '')
+create_job(base, new, with_due_time(payload), group and is_branded(group) and group or '')
 redis.call('ZADD', times, following, name)
 if piles_up then
   return 3

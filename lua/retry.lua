@@ -87,7 +87,7 @@ redis.call('ZCARD', exhausted and dead or schedule) -- fail on a wrong type befo
 -- include: ignore_full
 if exhausted then
   -- include: death
-  record_death(base, id)
+  record_death(base, id, reason)
 end
 local dead_ancestors = {}
 if exhausted and parent then

@@ -17,7 +17,7 @@ from ..queue.lane_names import Lane, resolve
 from ..queue.outgoing import send_one
 from ..queue.send_options import Key, SendOptions
 from ..sync.blocking import call_directly
-from .call import Call, Handle
+from .call import Call, DelayedCall, Handle
 from .celery_hints import CALL_OPTIONS, TASK_ATTRIBUTES, getattr_with, refusing_options
 from .context import AppContext
 from .definition import TaskDefinition
@@ -25,7 +25,7 @@ from .handles import SyncTaskHandle, TaskHandle
 from .job import HeldJob
 from .options import TaskOptions
 from .prepared import PreparedCall
-from .route import Route
+from .route import DelayedRoute, Route
 from .sync_job import SyncJob
 
 if TYPE_CHECKING:
@@ -87,6 +87,13 @@ class AppSender(Generic[P, R]):
         return Call(self._route, args, kwargs)
 
 
+class _DelayedSender(AppSender[P, R]):
+    """Enqueues the calls of a `DelayedRoute`."""
+
+    def prepare(self, /, *args: P.args, **kwargs: P.kwargs) -> PreparedCall[R]:
+        return DelayedCall(self._route, args, kwargs)
+
+
 class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
     """A task that knows its queue. Create one with `App.task`.
 
@@ -104,7 +111,6 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
         AppSender.__init__(self, Route(self, context, SendOptions(lane=self.options.lane)))
         self.app: App = app
         self._context = context
-        self._stamp = context.stamp
         self.queue_name: str = self.options.queue
         self.scheduling: TaskOptions = self.options
         self.must_finish: bool = self.options.finish
@@ -171,6 +177,8 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
             Keyspace(queue)
             self.options.require_no_limits(queue)
             self._context.chosen_names.add(queue)
+        if options.is_delayed or options.debounce_ms is not None:
+            return _DelayedSender(DelayedRoute(self, self._context, options, transaction, queue, lane_name))
         return AppSender(Route(self, self._context, options, transaction, queue, lane_name))
 
     def handle(self, id: str, *, queue: str | None = None) -> SyncTaskHandle[R]:
@@ -185,6 +193,9 @@ class AppTask(TaskDefinition[CallParams, P, R], AppSender[P, R]):
     def async_handle(self, id: str, *, queue: str | None = None) -> TaskHandle[R]:
         """Like `handle`, for async code: the handle's methods are awaited."""
         return self._handle(TaskHandle, id, queue)
+
+    def _with_stamp(self, payload: str) -> str:
+        return self._context.with_stamp(payload, self._context.stamp)
 
     def _handle(self, kind: type[Handle], id: str, queue: str | None) -> Handle:
         store = None if self.app.outbox is None else store_of(self.app.outbox)

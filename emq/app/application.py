@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from contextvars import ContextVar
 from dataclasses import fields
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, overload
@@ -32,6 +33,7 @@ from .batch_task import (
     require_own_queue,
 )
 from .call import aenqueue_calls, enqueue_calls, require_calls
+from .carry import Carrier
 from .celery_hints import APP_ATTRIBUTES, TASK_OPTIONS, advice_for, getattr_with
 from .context import AppContext
 from .handles import SyncTaskHandle, TaskHandle
@@ -87,12 +89,16 @@ class App:
             worker's event loop, and what it returns or raises is the job's outcome. A plain ``(job)`` function returns
             a context manager, which is entered after those, in the thread that runs the task. It receives a `SyncJob`.
         outbox: an `emq.sqlalchemy.Outbox`, which lets tasks be enqueued in a transaction.
+        carry: context variables, such as a request's id. The values that they have when a call is enqueued or prepared
+            are set again in its job, its middleware and its ``on_dead`` task, but not in a batch task. A value must be
+            JSON or a UUID, of at most 1 KB. Any other is left out, with one warning for each variable.
 
-    An app factory can assign all of these later: the URL until first use, and the others until a worker starts.
+    An app factory can assign all of these but ``carry`` later: the URL until first use, and the others until a worker
+    starts.
 
     Raises:
         MalformedUrl: the URL is invalid.
-        MalformedArgument: the lifespan, a middleware or the outbox has another form.
+        MalformedArgument: the lifespan, a middleware, the outbox or ``carry`` has another form.
     """
 
     def __init__(
@@ -102,12 +108,13 @@ class App:
         lifespan: Lifespan | None = None,
         middleware: Iterable[AppMiddleware] = (),
         outbox: AppOutbox | None = None,
+        carry: Iterable[ContextVar[Any]] = (),
     ) -> None:
         if url is not None:
             parse_url(url)
         self._tasks: dict[str, AppTask[..., ..., Any]] = {}
         self._names = TaskNames()
-        self._context = AppContext(url, module_stamp(sys._getframe(1).f_globals), self._tasks)
+        self._context = AppContext(url, module_stamp(sys._getframe(1).f_globals), self._tasks, Carrier(carry))
         self.lifespan: Lifespan | None = lifespan
         self.middleware: list[AppMiddleware] = list(middleware)
         self.outbox: AppOutbox | None = outbox
@@ -129,6 +136,11 @@ class App:
         if url is not None:
             parse_url(url)
         self._context.set_url(url)
+
+    @property
+    def carry(self) -> tuple[ContextVar[Any], ...]:
+        """The context variables that follow a call into its job."""
+        return tuple(self._context.carrier.variables.values())
 
     @property
     def tasks(self) -> Mapping[str, AppTask[..., ..., Any]]:

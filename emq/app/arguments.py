@@ -1,8 +1,8 @@
 """Encodes and decodes a task call as a job payload: ``{"task": name, "arguments": {parameter: value}}``.
 
 The payload of a task with ``on_dead`` has a member of that name between the two, where scripts look for it. A
-``details`` member may follow the arguments; see `emq.app.details`. After that comes the project's stamp; see
-`emq.support.stamps`.
+``details`` member may follow the arguments; see `emq.app.details`. After that come `emq.support.facts` and the
+project's stamp; see `emq.support.stamps`.
 """
 
 from __future__ import annotations

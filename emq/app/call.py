@@ -11,18 +11,18 @@ from ..ids import mint
 from ..integration import check_send
 from ..outbox.rows import new_row
 from ..outbox.store import AppStore, store_of
+from ..queue.due_times import scheduled_member
 from ..queue.flows import Child, OnDeath
 from ..queue.lane_names import NO_LANE
 from ..queue.outgoing import Answers, Batch, Outgoing, batch_refusal, send_calls
 from ..queue.queue import Queue
 from ..queue.validation import encode_payload
 from ..results import DUPLICATE, ENQUEUED, Refused
-from ..support.stamps import with_stamp
 from ..support.trace_context import with_trace
 from .context import AppContext
 from .handles import SyncTaskHandle, TaskHandle
 from .prepared import PreparedCall
-from .route import Route
+from .route import DelayedRoute, Route
 
 R = TypeVar("R", covariant=True)
 Handle = TypeVar("Handle", SyncTaskHandle[Any], TaskHandle[Any])
@@ -44,7 +44,7 @@ class Call(PreparedCall[R]):
         payload = route.encode(args, kwargs)
         self.id: str = route.options.id or mint("JOB")
         self.route = route
-        self.payload: str = with_trace(with_stamp(payload, route.context.stamp))
+        self.payload: str = with_trace(route.context.with_stamp(payload, route.context.stamp))
         self.arguments_end: int = len(payload) - 1
 
     def _task_name(self) -> str:
@@ -93,6 +93,21 @@ class Call(PreparedCall[R]):
         return Child(
             (job.id, job.payload), job.children, job.queue, on_death, group=job.options.lane or NO_LANE
         )
+
+
+class DelayedCall(Call[R]):
+    """A call whose payload says when it is due. A delay counts from the enqueue, so each read gives a later time."""
+
+    route: DelayedRoute
+
+    @property
+    def payload(self) -> str:
+        payload, end = self._payload, self.arguments_end
+        return payload[:end] + scheduled_member(self.route.due_ms()) + payload[end:]
+
+    @payload.setter
+    def payload(self, payload: str) -> None:
+        self._payload = payload
 
 
 class _FlowCall(Call[R]):

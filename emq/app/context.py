@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from functools import cached_property
 from typing import Protocol
 
@@ -10,6 +10,8 @@ from .. import sync
 from ..errors import EmqError
 from ..keys import require_queue_name
 from ..redirection import application_url
+from ..support.stamps import with_stamp
+from .carry import Carrier
 
 
 class _Task(Protocol):
@@ -25,11 +27,17 @@ class AppContext:
 
     Attributes:
         stamp: names the app's project in its payloads; see `emq.support.stamps`.
+        carrier: the context variables that the app's calls carry.
+        with_stamp: adds a stamp to a call's payload, after the values of any such variables.
         chosen_names: the queues that ``using(queue=...)`` has chosen.
     """
 
-    def __init__(self, url: str | None, stamp: str, tasks: Mapping[str, _Task]) -> None:
+    def __init__(self, url: str | None, stamp: str, tasks: Mapping[str, _Task], carrier: Carrier) -> None:
         self.stamp = stamp
+        self.carrier = carrier
+        self.with_stamp: Callable[[str, str], str] = (
+            carrier.with_values_and_stamp if carrier.variables else with_stamp
+        )
         self.chosen_names: set[str] = set()
         self._url = url
         self._tasks = tasks

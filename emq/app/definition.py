@@ -15,7 +15,6 @@ from ..errors import MalformedArgument
 from ..ids import mint
 from ..support.background import is_async
 from ..support.signatures import signature
-from ..support.stamps import with_stamp
 from ..support.trace_context import with_trace
 from .arguments import Arguments
 from .job import HeldJob
@@ -39,8 +38,6 @@ class TaskDefinition(Generic[CallParams, EnqueueParams, R]):
         process: whether a worker runs the task in a child process.
         strict: whether an argument is refused instead of converted to its annotated type.
     """
-
-    _stamp = ""
 
     def __init__(self, function: Callable[CallParams, Any], name: str | None = None, **options: Any) -> None:
         if isinstance(function, TaskDefinition):  # the same function with another name or other options
@@ -91,7 +88,11 @@ class TaskDefinition(Generic[CallParams, EnqueueParams, R]):
 
         This raises the same exceptions as `payload`.
         """
-        return mint("JOB"), with_trace(with_stamp(self.arguments.encode(args, kwargs), self._stamp))
+        return mint("JOB"), with_trace(self._with_stamp(self.arguments.encode(args, kwargs)))
+
+    def _with_stamp(self, payload: str) -> str:
+        """Add what the task's app adds to each call, if it has an app."""
+        return payload
 
     def payload(self, /, *args: EnqueueParams.args, **kwargs: EnqueueParams.kwargs) -> str:
         """Return the payload of a call, for example to register it as a repeat. Any project's worker may run it.

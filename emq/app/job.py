@@ -4,13 +4,17 @@ from __future__ import annotations
 
 import contextlib
 import json
-from collections.abc import Collection, Coroutine, Iterable
+from collections.abc import Collection, Coroutine, Iterable, Mapping
+from datetime import datetime
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar
 
 from ..queue.dead_letter_log import describe_job, task_name
+from ..queue.deaths import read_death
+from ..queue.due_times import read_due_time
 from ..queue.lane_names import read_name
 from ..queue.queue import Queue
-from ..results import Children
+from ..results import Children, Death
 from ..support.trace_context import without_envelope
 from .lease import Lease
 
@@ -38,6 +42,9 @@ class JobRecords(Protocol):
 
     state: Any = None
     """The value that the worker's lifespan yielded."""
+
+    zones: Mapping[str, str] = MappingProxyType({})
+    """The time zone of each task that has a cron schedule, by the task's name."""
 
     @property
     def queue(self) -> str:
@@ -108,6 +115,24 @@ class HeldJob(NamedTuple):
     def lane(self) -> str | None:
         """The name of the job's lane, its group id if the name is unknown, or ``None`` if the job has no lane."""
         return read_name(self.group, self.payload) or self.group
+
+    @property
+    def scheduled_at(self) -> datetime:
+        """When the job was first due. Retries, postponements and requeues do not change it.
+
+        It is the occurrence of the job's schedule, or the time that ``at``, ``delay`` or ``debounce`` chose, or else
+        the time of the call. If missed occurrences have become one job, it is the latest of them. The time is in the
+        zone of the cron schedule that the job or its task has, or else in UTC.
+        """
+        return read_due_time(self.id, self.payload, self.records.zones.get(self.task_name or "", ""))
+
+    @property
+    def death(self) -> Death | None:
+        """In an ``on_dead`` task, the job that died and its error. It is ``None`` if the task was enqueued directly.
+
+        It is also ``None`` if a worker of emq 0.12.0 recorded the death or enqueued the hook.
+        """
+        return read_death(self.payload)
 
     @property
     def is_last_attempt(self) -> bool:

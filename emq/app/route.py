@@ -7,9 +7,10 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from .. import sync
+from ..ids import unix_ms
+from ..queue.due_times import with_due_time
 from ..queue.lane_names import with_name
 from ..queue.send_options import SendOptions
-from ..support.stamps import with_stamp
 from ..support.trace_context import with_trace
 from .context import AppContext
 
@@ -43,5 +44,23 @@ class Route:
         return with_name(payload, self.lane_name) if self.lane_name else payload
 
     def payload(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
-        """Return the payload of a call, with its lane's name, the app's stamp and the current trace context."""
-        return with_trace(with_stamp(self.encode(args, kwargs), self.context.stamp))
+        """Return the payload of a call, with its lane's name, the app's stamp and what the context adds."""
+        context = self.context
+        return with_trace(context.with_stamp(self.encode(args, kwargs), context.stamp))
+
+
+class DelayedRoute(Route):
+    """A route whose jobs are due at a given time or after a delay, which includes that of debouncing."""
+
+    __slots__ = ()
+
+    def due_ms(self) -> int:
+        """Return when a job that is sent now will be due."""
+        options = self.options
+        if options.at_ms is not None:
+            return options.at_ms
+        return unix_ms() + (options.delay_ms or options.debounce_ms or 0)
+
+    def payload(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
+        payload = with_due_time(self.encode(args, kwargs), self.due_ms())
+        return with_trace(self.context.with_stamp(payload, self.context.stamp))

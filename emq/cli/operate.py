@@ -284,14 +284,18 @@ def cancel_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
     )
 
 
-def run_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
+def run_repeat(queue: str, name: str, at: str | None, url: str, as_json: bool) -> None:
     """Enqueue a repeat's job now, for `emq repeats --run`. A periodic task's own name is accepted too."""
+    try:
+        occurrence = None if at is None else datetime.fromisoformat(at)
+    except ValueError:
+        raise typer.BadParameter(f"--at must be a time like 2026-03-28T23:55, not {at!r:.60}") from None
 
     async def run(conn: Connector) -> tuple[str | None, str]:
         repeats = conn.queue(queue).repeats
         names = [stored.decode(errors="replace") for stored, _ in await repeats.schedule()]
         matches = [stored for stored in names if stored == name or stored.endswith(f":{name}")]
-        id = await repeats.run(matches[0] if len(matches) == 1 else name)
+        id = await repeats.run(matches[0] if len(matches) == 1 else name, at=occurrence)
         return id, await describe_extra_run(conn.queue(queue), name, id) if id else ""
 
     target = {**_target_fields(queue), "name": name}

@@ -9,12 +9,13 @@ It works with ``django.tasks`` in Django 6, and with the ``django-tasks`` packag
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-__all__ = ["EmqBackend", "RunTasksMixin", "TaskResult", "options", "report_progress"]
+__all__ = ["EmqBackend", "RunTasksMixin", "TaskResult", "options", "report_progress", "scheduled_at"]
 
 if TYPE_CHECKING:
     from . import console as console
     from .backend import EmqBackend
     from .declarations import options
+    from .due_times import scheduled_at
     from .progress import report_progress
     from .results import TaskResult
     from .testcases import RunTasksMixin
@@ -25,6 +26,7 @@ else:
         "TaskResult": "results",
         "options": "declarations",
         "report_progress": "progress",
+        "scheduled_at": "due_times",
     }
 
     def __getattr__(name: str) -> object:

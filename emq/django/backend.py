@@ -27,6 +27,7 @@ from ..support.trace_context import with_trace
 from ..sync import Producer, Queue
 from . import outbox_choice, records
 from .calls import Call, ResultId, as_sent, check_queue_name
+from .carry import carrier_of
 from .checks import check_backend
 from .commits import find_unsent, send_after_commits
 from .declarations import (
@@ -68,7 +69,8 @@ class EmqBackend(_VersionChecked):
 
     A queue's name has at most 32 characters from ``A-Za-z0-9._-``. A failed task's result lasts as long as its dead
     letter. A task never gets the database connection that startup used, so configure connections in a receiver of
-    ``connection_created``.
+    ``connection_created``. The ``CARRY`` option lists the dotted paths of context variables that follow a call into
+    its task and that task's signals, as ``carry`` does for an `emq.App`.
 
     Attributes:
         url: the ``URL`` option, which is the queue server. The default is ``$REDIS_URL``, or else the local server.
@@ -95,6 +97,7 @@ class EmqBackend(_VersionChecked):
             self.url += ("&" if "?" in self.url else "?") + urlencode({"db": db})
         self.result_ttl: Duration = self.options.get("RESULT_TTL", DEFAULT_RESULT_TTL)
         self.test_url: str | None = str(url) if (url := self.options.get("TEST_URL")) else None
+        self._with_stamp = self._with_values_and_stamp if self.options.get("CARRY") else with_stamp
         database = self.options.get("OUTBOX")
         self.outbox: DjangoOutbox | None = (
             DjangoOutbox(DEFAULT_DB_ALIAS if database is True else database) if database else None
@@ -140,7 +143,7 @@ class EmqBackend(_VersionChecked):
         call = Call.of(task, self.alias, *as_sent(path, args, kwargs))
         if run_after is not None and timezone.is_naive(run_after):
             run_after = timezone.make_aware(run_after, timezone.get_default_timezone())
-        payload = with_trace(with_stamp(call.payload(path), project_stamp()))
+        payload = with_trace(self._with_stamp(call.payload(path), project_stamp()))
         job_id, producer = mint("JOB"), producer_for(self.active_url)
         options = SendOptions(id=job_id, at_ms=run_after and to_unix_ms(run_after), lane=call.lane)
         job = Outgoing(task.queue_name, job_id, payload, options)
@@ -153,6 +156,9 @@ class EmqBackend(_VersionChecked):
         result = build_result(task, job_id, records.Record(path, call))
         signals.task_enqueued.send(type(self), task_result=result)
         return result
+
+    def _with_values_and_stamp(self, payload: str, stamp: str) -> str:
+        return carrier_of([self]).with_values_and_stamp(payload, stamp)
 
     @without_connection_frames
     def get_result(self, result_id: str) -> TaskResult:

@@ -17,10 +17,11 @@ from ..integrations.django import cache_settings
 from ..support.digits import read_number
 from . import outbox_choice
 from .calls import check_queue_name
+from .carry import carrier_of
 from .framework import task_backends
 from .outbox.store import APP_NAME
 
-OPTIONS = ("URL", "DB", "TEST_URL", "RESULT_TTL", "OUTBOX")
+OPTIONS = ("URL", "DB", "TEST_URL", "RESULT_TTL", "OUTBOX", "CARRY")
 
 
 def check_backend(backend: Any) -> Iterator[Any]:
@@ -39,6 +40,7 @@ def check_backend(backend: Any) -> Iterator[Any]:
         *(("emq.E002", parse_url, str(url)) for url in urls if url),
         ("emq.E003", lambda ttl: to_ms(ttl, "RESULT_TTL"), backend.result_ttl),
         *(("emq.E004", check_queue_name, name) for name in backend.queues),
+        ("emq.E012", carrier_of, [backend]),
     ]
     for id, validate, value in validations:
         try:

@@ -32,6 +32,11 @@ def report_progress(value: object) -> None:
         reporter.report(text)
 
 
+def job_of_task() -> HeldJob | None:
+    """Return the job of the running task, even in a thread that has outlived its timeout."""
+    return None if (reporter := _reporter.get(None)) is None else reporter.job
+
+
 class ProgressReporter:
     """Sends a job's progress in the background. A value that is replaced before it can be sent is skipped.
 
@@ -41,7 +46,7 @@ class ProgressReporter:
 
     def __init__(self, job: HeldJob) -> None:
         self.latest: str | None = None
-        self._job = job
+        self.job = job
         self._loop = asyncio.get_running_loop()
         self._sender: asyncio.Task[None] | None = None
         self._has_unsent = False
@@ -78,4 +83,4 @@ class ProgressReporter:
         while self._has_unsent:
             self._has_unsent = False
             with contextlib.suppress(EmqError):
-                await self._job.progress(self.latest)
+                await self.job.progress(self.latest)

@@ -8,11 +8,14 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from ..keys import Keyspace
 from ..outbox.store import RunBlocking, Store
 from ..queue.priorities import DJANGO_RANKS
 from ..queue.queue import Queue
+from ..worker.carrying import about_job
 from ..worker.tasks.runner import Runner
 from ..worker.tasks.task_workload import TaskWorkload
+from .carry import carrier_of
 from .declarations import discover, find
 from .execution import DjangoRunner, take_signalled_failure
 from .records import load
@@ -39,6 +42,7 @@ class ProjectWorkload(TaskWorkload):
         super().__init__()
         self.queues = sorted({name for backend in backends for name in backend.queue_names()})
         self.turn = turn
+        self.read_carried = carrier.read if (carrier := carrier_of(backends)).variables else None
         self._backends = backends
         self._in_test_thread = in_test_thread
         for declared in discover().values():
@@ -61,5 +65,8 @@ class ProjectWorkload(TaskWorkload):
         record = await load(queue, job_id)
         runner = record and record.status == "FAILED" and self.runners.get(record.task)
         if record is not None and isinstance(runner, DjangoRunner):
+            row = Keyspace(queue.name).job(job_id)
+            payload = self.read_carried and await queue.conn.command("HGET", row, "payload")
             async with self.turn or contextlib.nullcontext():  # a receiver may write to SQLite
-                await runner.report_death(queue.name, job_id, record)
+                with about_job(payload or b""):
+                    await runner.report_death(queue.name, job_id, record)

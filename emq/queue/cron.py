@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import re
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
@@ -150,3 +151,19 @@ def next_cron_time(cron: str, now_ms: int) -> int:
         ) from error
     except StopIteration as error:
         raise MalformedArgument(f"{' '.join(fields)!r:.60} never matches any future time") from error
+
+
+@functools.lru_cache(maxsize=256)  # after an outage, many repeats ask the same question at once
+def latest_cron_time(cron: str, due_ms: int, now_ms: int) -> int:
+    """Return the last time up to ``now_ms`` that matches ``cron``, or ``due_ms`` if none is later than that.
+
+    This is a binary search with `next_cron_time`, so both treat a change of the clocks alike.
+    """
+    latest_ms, end_ms = due_ms, now_ms
+    while (following_ms := next_cron_time(cron, latest_ms)) <= now_ms:
+        middle_ms = (following_ms + end_ms) // 2
+        if (later_ms := next_cron_time(cron, middle_ms)) <= now_ms:
+            latest_ms = later_ms
+        else:
+            latest_ms, end_ms = following_ms, middle_ms
+    return latest_ms

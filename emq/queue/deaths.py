@@ -2,8 +2,9 @@
 
 A Lua script can dead-letter a job that no worker is running, such as a parent whose child has failed. The script does
 not know the task's options, so the job's payload names the hook in its ``on_dead`` member, as a `HookAddress`.
-A script that dead-letters a job with that member stores a copy of the payload as a record of the death; see
-lua/shared/death.lua. An app's workers read these records later, and enqueue the hooks.
+A script that dead-letters a job with that member stores a copy of the payload as a record of the death, and adds the
+job's id and error as the member ``died``; see lua/shared/death.lua.
+An app's workers read these records later, and enqueue the hooks.
 """
 
 from __future__ import annotations
@@ -18,7 +19,9 @@ from ..connection.transport import Transport
 from ..errors import ServerRefused
 from ..ids import gate_group, mint
 from ..keys import Keyspace
+from ..results import Death
 from ..scripts import script
+from ..support.facts import read_fact
 from .queue import Queue
 
 BATCH_SIZE = 100
@@ -73,7 +76,7 @@ async def enqueue_hooks(queue: Queue) -> bool:
     """
     had_records = False
     while records := await take_deaths(queue):
-        hooks = [hook for id, payload in records.items() if (hook := _read_hook(id, payload))]
+        hooks = [hook for id, payload in records.items() if (hook := _read_hook(queue.name, id, payload))]
         refusals = await send_batch(queue.conn, hooks)
         if not (finished_ids := records.keys() - refusals.keys()):
             refusal = refusals[hooks[-1].id]
@@ -109,14 +112,28 @@ async def take_deaths(queue: Queue) -> dict[str, bytes]:
     return dict(zip(map(bytes.decode, reply[::2]), reply[1::2], strict=True))
 
 
-def _read_hook(id: str, payload: bytes) -> Hook | None:
+def read_death(payload: bytes) -> Death | None:
+    """Return the death that a hook's payload describes, if any."""
+    match read_fact(payload, "death"):
+        case {"id": str(id), "queue": str(queue), "error": str(error)}:
+            return Death(id, queue, error)
+    return None
+
+
+def _read_hook(queue: str, id: str, payload: bytes) -> Hook | None:
     """Return the job that runs the hook named in a dead job's payload, or ``None`` if that payload is malformed."""
     try:
         call = json.loads(payload)
         address = HookAddress.parse(call["on_dead"])
         Keyspace(address.queue)
-        hook = {"task": address.task} | ({"on_dead": address.own_hook} if address.own_hook else {})
-        hook |= {name: call[name] for name in ("arguments", "details", "project", "trace") if name in call}
+        hook: dict[str, object] = {"task": address.task}
+        hook |= {"on_dead": address.own_hook} if address.own_hook else {}
+        hook |= {name: call[name] for name in ("arguments", "details", "carry") if name in call}
+        match call.get("died"):
+            case {"id": str(dead_id), "error": str(error_bytes)}:
+                reason = error_bytes.encode("latin-1").decode(errors="replace")
+                hook["death"] = {"id": dead_id, "queue": queue, "error": reason}
+        hook |= {name: call[name] for name in ("project", "trace") if name in call}
         text = json.dumps(hook, ensure_ascii=False, separators=(",", ":")).encode()
         return Hook(address.queue, id, text, address.lane and gate_group(address.lane))
     except (ValueError, LookupError, AttributeError, RecursionError) as error:

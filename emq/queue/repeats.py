@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import TypeAlias
+from zoneinfo import ZoneInfo
 
 from ..connection.resp import Reply, ServerError, checked, parse_scores
 from ..connection.transport import Transport
@@ -19,10 +20,13 @@ from ..results import Refused
 from ..scripts import script
 from ..support.digits import read_number
 from ..support.escaping import sanitize_record
-from .cron import next_cron_time, refuse_long_step, stored_form
+from ..support.facts import without_facts
+from ..support.trace_context import TASK_PREFIX
+from .cron import latest_cron_time, next_cron_time, refuse_long_step, stored_form
 from .dead_letter_log import task_name
+from .due_times import scheduled_member, to_datetime
 from .lane_names import Lane, limited_lane, resolve, with_name
-from .validation import encode_payload, require_bool, require_positive
+from .validation import encode_payload, require_bool, require_positive, to_unix_ms
 
 PAGE_SIZE = 1_000
 """The number of repeats that are read in one round trip."""
@@ -189,23 +193,40 @@ class Repeats:
         removed_counts = [checked(reply) for reply in await self._conn.pipeline(commands)]
         return any(removed_counts)
 
-    async def run(self, name: str) -> str | None:
+    async def run(self, name: str, *, at: datetime | None = None) -> str | None:
         """Enqueue an extra occurrence of a repeat now, without changing its next due time.
 
         The job follows its task's ``limit`` and ``rate`` if a worker is running, but not its task's ``priority``, which
         only the workers know.
+
+        Args:
+            at: the past occurrence to run again, which becomes ``job.scheduled_at``. By default, that is the current
+                time. A time without a zone is in the zone of the repeat's cron expression, or else in UTC.
 
         Returns:
             The job's id, or ``None`` if the repeat has ``overlap=False`` and its previous job is unfinished.
 
         Raises:
             Gone: there is no such repeat.
+            MalformedArgument: ``at`` is in the future or does not match the cron expression, or the repeat does not
+                call a task.
 
         Source: lua/repeat_fire.lua
         """
         k, id = self._keys, mint("JOB")
-        lane = _lane_arguments(await self._conn.command("HGET", k.record(name), "template") or b"", {})
-        reply = await self._conn.run(script("repeat_fire"), (k.pending, k.base), (name, "now", 0, id, *lane))
+        record = await self._conn.command("HMGET", k.record(name), *REPEAT_FIELDS)
+        repeat, due_ms = read_repeat(b"", 0, record), await self._now()
+        if at is not None and any(record):
+            due_ms = _past_occurrence(repeat, at, due_ms)
+        args = (
+            name,
+            "now",
+            0,
+            id,
+            *_lane_arguments(repeat.payload, {}),
+            scheduled_member(due_ms, _zone(repeat)),
+        )
+        reply = await self._conn.run(script("repeat_fire"), (k.pending, k.base), args)
         if not reply:
             raise Gone(f"queue {k.queue} has no repeat named {name!r:.80}")
         return None if reply == _SKIPPED else id
@@ -248,7 +269,7 @@ class Repeats:
     async def _fire(self, task_lanes: Mapping[str, str | None]) -> int:
         """Like `fire`, for a worker, which knows the lane of each of its tasks."""
         now, due_repeats = await self._due_repeats()
-        calls: list[tuple[tuple[str, str], tuple[bytes, int, int, str, str, int]]] = []
+        calls: list[tuple[tuple[str, str], tuple[bytes, int, int, str, str, int, str]]] = []
         for name, due_ms, reply in due_repeats:
             try:
                 record = checked(reply)
@@ -256,13 +277,13 @@ class Repeats:
                 # A repeat with no stored settings was cancelled. Call the script anyway, because it removes the name
                 # from the schedule.
                 next_due_ms = repeat.after(now) if any(record) else due_ms + 1
+                scheduled = scheduled_member(_latest_occurrence(repeat, now), _zone(repeat))
             except EmqError as error:
                 self._warn_once(name, error)
                 continue
             lane = _lane_arguments(repeat.payload, task_lanes)
-            calls.append(
-                ((self._keys.pending, self._keys.base), (name, due_ms, next_due_ms, mint("JOB"), *lane))
-            )
+            keys = (self._keys.pending, self._keys.base)
+            calls.append((keys, (name, due_ms, next_due_ms, mint("JOB"), *lane, scheduled)))
         replies = await self._conn.flush(script("repeat_fire"), calls) if calls else []
         fired_count = 0
         for (_, args), reply in zip(calls, replies, strict=True):
@@ -319,7 +340,7 @@ class Repeats:
             field,
             schedule,
             first_due_ms,
-            with_name(encode_payload(payload), lane_name),
+            with_name(without_facts(encode_payload(payload)), lane_name),
             lane,
             int(require_bool(overlap, "overlap")),
             "",
@@ -361,6 +382,41 @@ def read_repeat(name: bytes, next_ms: int, record: Sequence[bytes | None]) -> Re
         group.decode(errors="replace"),
         overlap != b"0",
     )
+
+
+def _zone(repeat: Repeat) -> str:
+    """Return the name of a cron repeat's time zone, or an empty string."""
+    return "" if repeat.every_ms else repeat.cron.rpartition(" ")[2]
+
+
+def _latest_occurrence(repeat: Repeat, now_ms: int) -> int:
+    """Return the last of the occurrences that a due repeat has had since it last fired."""
+    if repeat.every_ms:
+        return repeat.after(now_ms) - repeat.every_ms
+    return latest_cron_time(repeat.cron, repeat.next_ms, now_ms) if repeat.cron else repeat.next_ms
+
+
+def _past_occurrence(repeat: Repeat, at: datetime, now_ms: int) -> int:
+    """Return the ``at`` of `Repeats.run` in Unix milliseconds. Raise ``MalformedArgument`` if it is invalid."""
+    if not isinstance(at, datetime):
+        raise MalformedArgument(f"at must be a datetime, not {at!r:.60}")
+    if not (repeat.payload.startswith(TASK_PREFIX) and task_name(repeat.payload, strict=True)):
+        raise MalformedArgument(
+            "at applies only to a repeat that calls a task, because a raw job has no time"
+        )
+    zone = _zone(repeat)
+    at = at if at.tzinfo else at.replace(tzinfo=ZoneInfo(zone) if zone else UTC)
+    if not 0 < (at_ms := to_unix_ms(at)) <= now_ms:
+        raise MalformedArgument(f"at must be a past time since 1970, not {at.isoformat()}")
+    # Refuse any other time, because a mistake in its zone would make the job cover another day.
+    if zone and next_cron_time(repeat.cron, at_ms - 1) != at_ms:
+        midnight = to_datetime(at_ms, zone).replace(hour=0, minute=0, second=0, microsecond=0)
+        example = to_datetime(next_cron_time(repeat.cron, to_unix_ms(midnight) - 1), zone)
+        raise MalformedArgument(
+            f"at must be an occurrence of the schedule {repeat.cron}, such as {example.isoformat()}, "
+            f"not {at.isoformat()}"
+        )
+    return at_ms
 
 
 def _lane_arguments(payload: bytes, task_lanes: Mapping[str, str | None]) -> tuple[str, int]:

@@ -4,19 +4,25 @@ from __future__ import annotations
 
 import json
 from collections.abc import Coroutine, Mapping, Sequence
+from dataclasses import asdict
+from datetime import datetime
 from typing import Any, TypeVar
+from zoneinfo import ZoneInfo
 
 from .. import sync
 from ..app.job import HeldJob, JobRecords
 from ..app.lease import Lease
 from ..errors import EmqError, MalformedArgument
 from ..ids import mint
+from ..queue.due_times import with_due_time
 from ..queue.lane_names import Lane, resolve, with_name
 from ..queue.queue import Queue
-from ..queue.validation import encode_payload
-from ..results import Children, Result
+from ..queue.validation import encode_payload, to_unix_ms
+from ..results import Children, Death, Result
 from ..support.background import run_now
 from ..support.clock import now
+from ..support.facts import with_fact
+from ..support.trace_context import TASK_PREFIX
 from ..worker.options import MAX_ATTEMPTS
 
 T = TypeVar("T")
@@ -97,6 +103,8 @@ def held_job(
     state: object = None,
     source: Queue | sync.Queue | None = None,
     results: Mapping[Any, Sequence[object]] | None = None,
+    scheduled_at: datetime | None = None,
+    death: Death | None = None,
 ) -> HeldJob:
     """Return a job for calling a handler directly, without a server.
 
@@ -110,6 +118,8 @@ def held_job(
         source: the value of ``job.source``, for a handler that enqueues follow-up jobs. A ``def`` task needs a
             blocking queue, such as ``app.queue(name)``.
         results: what ``job.results(task)`` returns for each task. This replaces ``payload`` and ``children``.
+        scheduled_at: the value of ``job.scheduled_at``. It keeps its time zone if that is a ``ZoneInfo``.
+        death: the value of ``job.death``, for an ``on_dead`` task.
     """
     if results is not None:
         payload, children = _children_with(results)
@@ -121,9 +131,27 @@ def held_job(
     lease = Lease(id, attempt, until=now() + LEASE_S, renew_at=now() + LEASE_S, on_lost=None)
     records = LocalRecords(checkpoint, children or Children({}, {}), state, source)
     group_id, name = (None, "") if group is None else resolve(group)
-    # Only a task's payload can carry a lane's name, so an omitted payload becomes a call without arguments.
-    body = with_name(encode_payload(payload or (name and '{"task":"","arguments":{}}')), name)
+    # Only a task's payload can carry these, so an omitted payload becomes a call without arguments.
+    if not payload and (name or scheduled_at or death):
+        payload = '{"task":"","arguments":{}}'
+    body = _with_facts(with_name(encode_payload(payload), name), scheduled_at, death)
     return HeldJob(id, body, attempt, attempt, group_id, lease, max_attempts, records)
+
+
+def _with_facts(payload: bytes, scheduled_at: datetime | None, death: Death | None) -> bytes:
+    if scheduled_at is None and death is None:
+        return payload
+    if not payload.startswith(TASK_PREFIX):
+        raise MalformedArgument(
+            "with scheduled_at or death, the payload must be omitted, or be a task's call"
+        )
+    call = payload.decode()
+    if scheduled_at is not None:
+        if not isinstance(scheduled_at, datetime):
+            raise MalformedArgument(f"scheduled_at must be a datetime, not {scheduled_at!r:.60}")
+        zone = scheduled_at.tzinfo.key if isinstance(scheduled_at.tzinfo, ZoneInfo) else ""
+        call = with_due_time(call, to_unix_ms(scheduled_at), zone)
+    return (call if death is None else with_fact(call, "death", asdict(death))).encode()
 
 
 def _children_with(results: Mapping[Any, Sequence[object]]) -> tuple[str, Children]:

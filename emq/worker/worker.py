@@ -23,6 +23,7 @@ from ..support.background import cancel_and_wait, start_task
 from ..support.loggers import enable_loggers
 from . import handlers
 from .batching import Batching
+from .carrying import carrying, using_reader
 from .claim_loop import ClaimLoop
 from .claimer import Claimer
 from .claiming import isolation
@@ -105,6 +106,7 @@ class Worker:
         announcer, deaths = Announcer(queue.events, options.events), DeathReporter(queue, workload)
         self._completer = completer = Completer(queue.lanes, retries, self._on_settled, announcer, deaths.add)
         self._records = ServerRecords(queue, options.lease_ms)
+        self._records.zones = workload.zones
         self._dispatcher = dispatcher = self._make_dispatcher(handler, batch)
         self._upkeep = upkeep = Upkeep(queue, workload, options, retries, dispatcher, deaths)
         self._claimer = self._claimer_class(
@@ -199,6 +201,7 @@ class Worker:
             require_unpatched()  # only now, because the lifespan may import a module that applies a patch
             stack.push_async_callback(self._workload.close)
             stack.callback(self._records.close)
+            stack.enter_context(using_reader(self._workload.read_carried))
             stack.enter_context(self._dispatcher.slots.serving())
             stack.enter_context(isolation.registered(self._dispatcher.count_unfinished))
             await stack.enter_async_context(self._upkeep.relaying())
@@ -306,7 +309,7 @@ class Worker:
             work = handlers.batch(batch, middleware, policies.delay_of)
         else:
             run = handler.run if isinstance(handler, Workload) else cast(EachHandler, handler)
-            work = handlers.each(run, middleware, policies.delay_of)
+            work = carrying(handlers.each(run, middleware, policies.delay_of), self._workload.read_carried)
             if batching is not None:
                 work = batching.work(work, middleware, policies.delay_of)
         return Dispatcher(

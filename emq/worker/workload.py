@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from ..queue.queue import Queue
     from ..results import Claim, Unrunnable
     from .batching import Batching
+    from .carrying import Reader
     from .memory_limit import MemoryLimit
     from .options import JobPolicy
 
@@ -34,6 +35,8 @@ class Workload:
         project: whose jobs the worker runs. Without one, it runs every job.
         queues: the queues that the tasks name.
         task_lanes: the lane of each task's priority or limits, by its name. It is ``None`` for a task without a lane.
+        zones: the time zone of each task that has a cron schedule, by its name.
+        read_carried: returns the values of a job's context variables, if any task's app carries some.
         ranks: the namespace of the lanes that stand for priorities, if any.
         lifespan: the lifespan to use if the worker's options have none.
         finishing: the names of the tasks that a stopping worker waits for.
@@ -47,6 +50,8 @@ class Workload:
     project: Project | None = None
     queues: Sequence[str] = ()
     task_lanes: Mapping[str, str | None] = MappingProxyType({})
+    zones: Mapping[str, str] = MappingProxyType({})
+    read_carried: Reader | None = None
     ranks: str = ""
     lifespan: Lifespan | None = None
     finishing: Collection[str] = ()

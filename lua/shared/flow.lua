@@ -43,7 +43,7 @@ local function fail_parent(base, id, child, text, now)
   local reason = string.sub('its child ' .. child .. (task or '') .. ' died: ' .. text, 1, 2000)
   local state = redis.call('HGET', row, 'state')
   if state == 'awaiting_children' then
-    record_death(base, id)
+    record_death(base, id, reason)
     redis.call('ZADD', base .. 'dead', 0, id)
     redis.call('HSET', row, 'state', 'dead', 'last_error', reason, 'dead_at', digits(now), 'spent', '0')
     failed_parents[#failed_parents + 1] = id

@@ -189,6 +189,7 @@ ADVICE = {
     "emq.worker.hooks_left": (
         "Run the queue's app, or [delete the hooks](../emq/operating.md#pending-hooks-that-never-leave) if it has none."
     ),
+    "emq.tasks.not_carried": "Give the variable a small JSON value, such as an id, or remove it from `carry`.",
     "emq.tasks.error": (
         "Normal briefly in a rolling deploy. Otherwise import the task in the worker's module, or correct its"
         " signature."

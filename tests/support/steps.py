@@ -84,7 +84,7 @@ def age_calls(worker: Worker, seconds: float) -> None:
     """Make the running handler calls older, and time out those that have then run for too long."""
     for call in worker._dispatcher.running:
         call.started_at -= seconds
-    worker._dispatcher._timeouts.check()
+    worker._dispatcher._context.copy().run(worker._dispatcher._timeouts.check)  # as its timer would
 
 
 def make_late(worker: Worker) -> None:

@@ -125,14 +125,23 @@ def repeats(
     run: Annotated[
         str | None, typer.Option(metavar="NAME", help="Enqueue this repeat's job now; its schedule stays.")
     ] = None,
+    at: Annotated[
+        str | None,
+        typer.Option(
+            metavar="TIME",
+            help="With --run, the past occurrence to run again, like 2026-03-28T23:55 in the schedule's time zone.",
+        ),
+    ] = None,
 ) -> None:
     """List a queue's repeats (periodic jobs) with their last runs, soonest first, or run or cancel one."""
     if cancel is not None and run is not None:
         raise typer.BadParameter("give either --run or --cancel")
+    if at is not None and run is None:
+        raise typer.BadParameter("--at applies only with --run")
     if cancel is not None:
         cancel_repeat(queue, cancel, url, as_json)
     elif run is not None:
-        run_repeat(queue, run, url, as_json)
+        run_repeat(queue, run, at, url, as_json)
     else:
         read_from(url, lambda conn: _print_repeats(conn, queue, as_json), queue)
 

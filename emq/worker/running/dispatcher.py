@@ -20,6 +20,7 @@ from typing import Any, cast
 from ...app.job import HeldJob, JobRecords
 from ...results import Again, Claim
 from ...support.background import in_context, start_task
+from ..carrying import about_job
 from ..claiming import isolation
 from ..claiming.call import Call, CallBuilder
 from ..claiming.prefetch import CLAIM_BATCH_SIZE, Prefetch
@@ -459,13 +460,14 @@ class Dispatcher:
             return
         reason = f"the handler took longer than {call.timeout_s * 1000:.0f} ms"
         stack = format_task_stack(slot.task) + slot.format_thread_stacks()
-        log.warning(
-            "%s for %s, and is cancelled. It waited here:\n%s",
-            reason,
-            describe_jobs(call.jobs),
-            stack,
-            extra={"event_key": "emq.worker.timeout"},
-        )
+        with about_job(call.claim.payload):
+            log.warning(
+                "%s for %s, and is cancelled. It waited here:\n%s",
+                reason,
+                describe_jobs(call.jobs),
+                stack,
+                extra={"event_key": "emq.worker.timeout"},
+            )
         call.override = Again(error=reason, traceback=stack)
         self._cancel(call)
 
@@ -480,11 +482,12 @@ class Dispatcher:
         # If the task has finished after all, there is nothing to abandon: `_on_task_done` is about to end the call.
         if slot.task.done():
             return
-        log.error(
-            "the handler of %s ignored its cancellation and was abandoned",
-            describe_jobs(self._call_by_slot[slot].jobs),
-            extra={"event_key": "emq.worker.handler_abandoned"},
-        )
+        with about_job((call := self._call_by_slot[slot]).claim.payload):
+            log.error(
+                "the handler of %s ignored its cancellation and was abandoned",
+                describe_jobs(call.jobs),
+                extra={"event_key": "emq.worker.handler_abandoned"},
+            )
         # Cancel the task again, in case the handler is stuck in its cleanup code.
         slot.task.cancel()
         self._end_call(slot, {}, abandoned=True)

@@ -25,6 +25,7 @@ from ...app.job import HeldJob
 from ...monitoring.journal import BOUNDS_S, FAILURES, NO_TASK, OTHER_TASKS
 from ...queue.dead_letter_log import task_name
 from ...results import DONE, Claim, Later, Outcome, Unrunnable
+from ...support.facts import without_facts
 from ...support.trace_context import ENVELOPE_PREFIX, TASK_PREFIX
 from ..fates import Fate, fate_of
 from ..handlers import Outcomes
@@ -218,7 +219,7 @@ class Tally:
             task.failed_at = ended_at
             task.add_failure(job, outcome == "dead")
         if task.has_repeat:
-            for name in self._repeats.get((_VARYING_END.sub(b"", job.payload), job.group), ()):
+            for name in self._repeats.get((_VARYING_END.sub(b"", without_facts(job.payload)), job.group), ()):
                 self.last_runs[name] = run
 
     def _find(self, payload: bytes) -> TaskTally:

@@ -33,6 +33,7 @@ from ...results import (
     error_text,
     shortened,
 )
+from ..carrying import about_job
 from ..fates import Fate, fate_of
 
 MAX_CONCURRENT_RETRIES = 8
@@ -186,7 +187,8 @@ async def _settle_each(jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[A
             (answer,) = await answers_to(_settle(jobs, ending), 1)
         if answer == "dead":
             cause = cause_of(cast("Again | Dead", ending.outcome))
-            log_dead_letter(jobs.name, ending.id, ending.job.payload, ending.reason, cause)
+            with about_job(ending.job.payload):
+                log_dead_letter(jobs.name, ending.id, ending.job.payload, ending.reason, cause)
         return answer
 
     return await asyncio.gather(*map(settle, endings))

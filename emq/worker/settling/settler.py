@@ -17,6 +17,7 @@ from dataclasses import dataclass, replace
 
 from ...app.job import HeldJob
 from ...results import DONE, Again, Dead, Outcome, Result
+from ..carrying import about_job
 from ..handlers import Outcomes, describe_jobs
 from ..leasing.lease_keeper import LeaseKeeper
 from ..policy import Policies
@@ -114,11 +115,12 @@ class Settler:
             self.overdue = [*self.overdue, handler]
             return
         if handler.slot.threads:
-            log.warning(
-                "the handler of %s was cancelled, but its thread keeps its slot and lane until it returns",
-                describe_jobs(handler.jobs),
-                extra={"event_key": "emq.worker.thread_still_running"},
-            )
+            with about_job(handler.jobs[0].payload):
+                log.warning(
+                    "the handler of %s was cancelled, but its thread keeps its slot and lane until it returns",
+                    describe_jobs(handler.jobs),
+                    extra={"event_key": "emq.worker.thread_still_running"},
+                )
         withheld: list[Ending] = []
         for ending in self._endings(handler.jobs, outcomes):
             if ending.job.group is None and (ending.is_fatal or not handler.slot.threads):

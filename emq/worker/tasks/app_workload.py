@@ -9,9 +9,11 @@ from typing import Any, TypeVar
 from ...app.app_task import AppTask
 from ...app.application import App, check_app, context_of
 from ...app.batch_task import BatchTask, require_own_queue
+from ...app.carry import Carried
 from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
 from ...outbox.store import RunBlocking, Store, store_of
+from ...queue.dead_letter_log import task_name
 from ...queue.declarations import Declarations
 from ...queue.priorities import APP_RANKS
 from ...queue.projects import Project
@@ -74,6 +76,13 @@ class AppWorkload(TaskWorkload):
         self.project = _project_of(tasks)
         self.queues = sorted({task.queue_name for task in tasks})
         self.task_lanes = {task.name: task.options.lane for task in tasks}
+        self.zones = {task.name: task.options.tz for task in tasks if task.options.cron}
+        self._carriers = {
+            task.name: context_of(task.app).carrier
+            for task in tasks
+            if task.app.carry and not isinstance(task, BatchTask)
+        }
+        self.read_carried = self._read_carried if self._carriers else None
         self.ranks = APP_RANKS if tasks else ""
         self.lifespan = _shared("lifespan", {app.lifespan for app in self.apps})
         self.finishing = {task.name for task in tasks if task.must_finish}
@@ -120,6 +129,10 @@ class AppWorkload(TaskWorkload):
 
     async def close(self) -> None:
         await self._processes.close()
+
+    def _read_carried(self, payload: bytes) -> Carried:
+        carrier = self._carriers.get(task_name(payload) or "")
+        return {} if carrier is None else carrier.read(payload)
 
 
 def _first_refusal(tasks: Iterable[AppTask[..., ..., Any]]) -> str | None:

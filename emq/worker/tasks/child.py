@@ -24,7 +24,10 @@ from functools import cache
 from types import ModuleType
 from typing import Any, cast
 
+from ...app.app_task import AppTask
+from ...app.application import context_of
 from ...app.arguments import parse_payload
+from ...app.carry import Carrier, applied
 from ...app.definition import TaskDefinition
 from ...integration import integrations
 from ...queue.running_job import RunningJob, current_job
@@ -91,6 +94,8 @@ def _restoring_folder() -> Iterator[None]:
 class _ChildRunner(Runner):
     """Runs a plain ``def`` task in the main thread, without an event loop. There is no job."""
 
+    carrier = Carrier(())
+
     async def in_thread(self, function: Callable[..., object], *args: object) -> object:
         value = function(*args)
         return (
@@ -130,9 +135,14 @@ def _reset_after_fork(channel: socket.socket) -> None:
 
 
 @cache
-def _load(location: Location) -> Runner:
+def _load(location: Location) -> _ChildRunner:
     module = _load_script(location.script) if location.script else importlib.import_module(location.module)
-    return _ChildRunner(TaskDefinition(getattr(module, location.attribute), name=location.name))
+    runner = _ChildRunner(TaskDefinition(getattr(module, location.attribute), name=location.name))
+    # The attribute is the plain function if the module has stored its task under another name.
+    for value in vars(module).values():
+        if issubclass(type(value), AppTask) and value.function is runner.task.function:
+            runner.carrier = context_of(value.app).carrier
+    return runner
 
 
 @cache
@@ -157,10 +167,11 @@ def _load_script(path: str) -> ModuleType:
     return module
 
 
-def _run(runner: Runner, payload: bytes) -> bytes:
+def _run(runner: _ChildRunner, payload: bytes) -> bytes:
     try:
         work = _await_value(runner.run(cast("Any", None), runner.read(*parse_payload(payload)[1:])))
-        outcome = copy_context().run(asyncio.run if runner.task.is_async else run_now, work)
+        with applied(runner.carrier.read(payload)):
+            outcome = copy_context().run(asyncio.run if runner.task.is_async else run_now, work)
         return encode_returned(outcome)
     except BaseException as error:
         return encode_raised(ungrouped(error))

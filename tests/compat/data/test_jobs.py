@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import tempfile
+from contextvars import ContextVar
 from datetime import date, datetime, timedelta
 from pathlib import Path
+from uuid import UUID
 
 import pytest
 import redis
@@ -14,6 +16,7 @@ from emq.monitoring import journal
 from emq.monitoring.facts import gather_facts
 from emq.queue.repeat_copies import RepeatCopies
 from emq.support.stamps import read_stamp
+from emq.testing import run_until_empty
 from tests.compat.data import queue_dump
 from tests.compat.data.recorders.jobs import (
     BERLIN_TIME,
@@ -471,6 +474,22 @@ async def test_each_recorded_death_and_each_marked_job_runs_its_hook_once(conn, 
 
     assert sorted(reports.values()) == ["recorded", "taken", "waiting"]
     assert reports[IDS[release]["deaths"]["hook"]] == "taken"
+
+
+@releases_with("job_facts")
+async def test_jobs_keep_their_times_deaths_and_carried_variables(conn, release):
+    request_id, seen, ids = ContextVar("request_id"), {}, IDS[release]["job_facts"]
+    app, queue = emq.App(conn.url, carry=[request_id]), conn.queue("job_facts")
+
+    async def note(job: emq.HeldJob) -> None:
+        seen[job.task_name] = (request_id.get(), job.death or job.scheduled_at)
+
+    for name in ("export", "failed"):
+        app.task(queue=queue.name, name=name)(note)
+    await run_until_empty(queue, emq.tasks(app), skip_delays=True)
+
+    death = emq.results.Death(ids["dead"], queue.name, "out of paper")
+    assert seen == {"export": (UUID(int=7), BERLIN_TIME), "failed": (UUID(int=7), death)}
 
 
 @releases_with("details")

@@ -132,7 +132,23 @@ async def test_a_hook_continues_the_trace_but_has_no_children(here, there):
     await enqueue_hooks(here)
 
     hook = json.loads((await claimed(there)).payload)
+    assert hook.pop("death") == {"id": id, "queue": here.name, "error": "no hope"}
     assert hook == {"task": "export/failed", "arguments": {"number": 1}, "trace": {"traceparent": "00"}}
+
+
+@pytest.mark.parametrize("error", ["", 'a "späť" \\ \0\n%1 }', "€" * 1_000], ids=["empty", "escapes", "long"])
+async def test_a_hook_gets_any_error_even_if_a_script_has_cut_a_character(here, there, error):
+    parent, child = marked(there), marked(there)
+    await here.flows.enqueue(emq.Flow(parent, [child]))
+    claim = await claimed(here)
+    await here.retry(claim.id, claim.token, max_attempts=1, error=error)
+
+    await enqueue_hooks(here)
+
+    causes = [deaths.read_death(claim.payload) for claim in await there.claim_batch(2)]
+    letters = await here.dead_letters.browse()
+    assert {each.id: each.error for each in causes} == {each.id: each.reason for each in letters}
+    assert [each.error for each in causes if each.id == child[0]] == [error]
 
 
 async def test_a_hook_waits_in_its_lane(here, there):

@@ -17,6 +17,7 @@ from emq.queue.declarations import Declarations, Limit, Rate
 from emq.queue.labels import NO_TASK
 from emq.queue.search import Search
 from emq.queue.selection import Selection, error_kind
+from emq.support.facts import without_facts
 from tests.emq.control.command import lines
 from tests.emq.control.console import HOSTILE, call, fail, forms, get, press
 
@@ -303,4 +304,4 @@ async def test_a_django_task_is_selected_by_its_path_and_shows_only_its_argument
     await emq_("repeats", "--run", "shop.tasks.mail")
 
     assert 'shop.tasks.mail {"args":["Ada"],"kwargs":{"urgent":true}}\n' in printed
-    assert (await jobs.claim()).payload == payload.encode()
+    assert without_facts((await jobs.claim()).payload) == payload.encode()

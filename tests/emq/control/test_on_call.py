@@ -14,6 +14,7 @@ from emq import console
 from emq.console.markup import tag
 from emq.console.site import Page, Section
 from emq.keys import Keyspace, wake_key
+from emq.testing import held_job
 from tests.emq.control.command import lines, run_here
 from tests.emq.control.console import HOSTILE, ask, call, fail, forms, get, press, scrape, words
 from tests.emq.journals import add_last_run, add_runs, add_worker, runs_of
@@ -297,3 +298,19 @@ async def test_the_first_section_that_an_application_adds_at_a_path_is_served(pa
     async with console.serving(site) as address:
         with await asyncio.to_thread(ask, address, "GET", f"/{path}", Connection="close") as response:
             assert b"earlier section" in await asyncio.to_thread(response.read)
+
+
+async def test_repeats_runs_a_past_occurrence_again(emq_, jobs):
+    await jobs.repeats.cron(
+        "task:report", "55 23 * * *", '{"task":"report","arguments":{}}', tz="Europe/Berlin"
+    )
+
+    await emq_("repeats", "--run", "report", "--at", "2026-03-28T23:55")
+    refusal = await emq_("repeats", "--run", "report", "--at", "2026-03-29", code=1)
+    await emq_("repeats", "--run", "report", "--at", "yesterday", code=2)
+    await emq_("repeats", "--at", "2026-03-28T23:55", code=2)
+    await emq_("repeats", "--run", "missing", "--at", "2026-03-28T23:55", code=1)
+
+    (claim,) = await jobs.claim_batch(9)
+    assert held_job(claim.payload).scheduled_at.isoformat() == "2026-03-28T23:55:00+01:00"
+    assert "2026-03-29T23:55:00+02:00" in refusal.stderr

@@ -94,8 +94,13 @@ class Recorder:
         reply = await self.run(script, keys, ("0", *args))
         yield [b"0"] if script.name == "lane_scan" else reply
 
-    async def command(self, *words: Any) -> list[bytes]:
+    async def command(self, *words: Any) -> list[Any]:
+        if words[0] == "HMGET":
+            return [None] * len(words[2:])
         return [self.outboxes.pop(words[1])] if words[1] in self.outboxes else []
+
+    async def clock(self, key: str) -> int:
+        return 0
 
     async def pipeline(self, commands: Sequence[Any]) -> list[Any]:
         return [

@@ -26,15 +26,15 @@ DATABASE = "shop"
 
 @contextlib.contextmanager
 def django_project(
-    queue_url: str, queues: list[str], outbox_url: sa.URL | None, **database: Any
+    queue_url: str, queues: list[str], outbox_url: sa.URL | None, options: dict | None = None, **database: Any
 ) -> Iterator[None]:
     """Configure Django during the block.
 
-    ``database`` has further settings of the outbox's database.
+    ``options`` has further options of the backend, and ``database`` further settings of the outbox's database.
 
     Django has no public way to forget its settings, but emq treats every task differently while there are any.
     """
-    options = {"URL": queue_url, "OUTBOX": DATABASE if outbox_url else False}
+    options = {"URL": queue_url, "OUTBOX": DATABASE if outbox_url else False, **(options or {})}
     settings.configure(
         DATABASES={"default": {}, DATABASE: _database(outbox_url) | database if outbox_url else {}},
         INSTALLED_APPS=["emq.django", "emq.django.outbox"],

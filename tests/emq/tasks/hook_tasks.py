@@ -1,4 +1,4 @@
-"""An app whose tasks die in real processes. Each hook appends its arguments to a file."""
+"""An app whose tasks die in real processes. Each hook appends the death to a file."""
 
 import os
 import signal
@@ -10,9 +10,9 @@ app = emq.App()
 
 
 @app.task
-def note_death(report: Path) -> None:
+def note_death(job: emq.SyncJob, report: Path) -> None:
     with report.open("a") as file:
-        file.write("died\n")
+        file.write(f"{job.death.id} died: {job.death.error}\n")
 
 
 @app.task(attempts=1, process=True, on_dead=note_death)

@@ -17,7 +17,8 @@ from emq.keys import Keyspace
 from emq.monitoring.display import format_call
 from emq.queue import deaths
 from emq.queue.dead_letter_log import task_name
-from emq.testing import run_until_empty
+from emq.results import Death
+from emq.testing import held_job, run_until_empty
 from emq.worker.worker import GroupedWorker
 from tests.emq.conformance.steps import die
 from tests.emq.control.work_command import work_command
@@ -37,9 +38,11 @@ class Shop:
 
     def __init__(self, url: str, queue: str, hook_options: dict | None = None, **options) -> None:
         self.app, self.deaths, self.hanging = emq.App(url), [], asyncio.Event()
+        self.causes: list[Death | None] = []
 
         @self.app.task(**{"queue": queue, **(hook_options or {})})
         async def export_failed(job: emq.HeldJob, lines: list[Line], how: str = "raise") -> None:
+            self.causes.append(job.death)
             self.deaths.append((lines, how))
 
         @self.app.task(queue=queue, on_dead=export_failed, **{"attempts": 2, **options})
@@ -72,6 +75,19 @@ async def test_the_hook_receives_the_arguments_once_after_the_last_attempt(make_
     await run_until_empty(jobs, emq.tasks(shop.app))
 
     assert shop.deaths == [(LINES, how)] * count
+    assert shop.causes == [
+        Death(each.id, jobs.name, each.reason) for each in await jobs.dead_letters.browse()
+    ]
+
+
+async def test_a_job_that_is_no_hook_has_no_death_unless_a_test_gives_it_one(make_shop, jobs):
+    shop, death = make_shop(), Death(emq.mint("JOB"), "exports", "OSError: full")
+    await shop.export_failed.aenqueue(LINES)
+    await run_until_empty(jobs, emq.tasks(shop.app))
+
+    await shop.export_failed(held_job(death=death), LINES)
+
+    assert shop.causes == [None, death]
 
 
 async def test_a_running_worker_enqueues_the_hook_after_a_timeout(make_shop, jobs):
@@ -87,6 +103,7 @@ async def test_a_running_worker_enqueues_the_hook_after_a_timeout(make_shop, job
         await until(lambda: shop.deaths)
 
     assert shop.deaths == [(LINES, "hang")]
+    assert shop.causes[0].error == "the handler took longer than 3600000 ms"
 
 
 def test_the_test_helper_runs_the_hooks_of_a_flow_and_of_a_second_death(emq_worker):
@@ -96,6 +113,10 @@ def test_the_test_helper_runs_the_hooks_of_a_flow_and_of_a_second_death(emq_work
 
     emq_worker(shop.app)
     assert sorted(shop.deaths, key=str) == [(LINES, "raise"), ([], "succeed")]
+    assert set(shop.causes) == {
+        Death(child.id, "exports", "ValueError: raise"),
+        Death(parent.id, "urgent", f"its child {child.id} (task export) died: ValueError: raise"),
+    }
 
     shop.export.queue.dead_letters.requeue(child.id)
     emq_worker(shop.app)
@@ -164,11 +185,12 @@ async def test_the_producer_s_code_chooses_the_hook(make_shop, jobs):
 
 
 def test_a_hook_that_dies_is_a_dead_letter_and_may_have_a_hook_of_its_own(emq_worker):
-    app, ran = emq.App(), []
+    app, ran, errors = emq.App(), [], []
 
     def fail(job: emq.SyncJob, **labels: str) -> None:
         ran.append((job.task_name, job.group, labels))
-        raise ValueError
+        errors.append(job.death and job.death.error)
+        raise ValueError(job.task_name)
 
     last = app.task(name="last/one", attempts=1, priority=5)(fail)
     middle = app.task(name="middle", attempts=1, on_dead=last)(fail)
@@ -177,6 +199,7 @@ def test_a_hook_that_dies_is_a_dead_letter_and_may_have_a_hook_of_its_own(emq_wo
     assert emq_worker(app).dead == 3
     lanes = {"first": None, "middle": None, "last/one": last.options.lane}
     assert ran == [(name, lane, {"on_dead": "text"}) for name, lane in lanes.items()]
+    assert errors == [None, "ValueError: first", "ValueError: middle"]
 
 
 async def test_a_lost_reply_leaves_the_record_and_the_hook_runs_once(make_shop, jobs, valkey_url):
@@ -224,8 +247,9 @@ async def test_the_hook_runs_after_a_process_is_killed(own_real_server, tmp_path
             assert (await work("hook_tasks:app", "--until-empty"))[0] == -signal.SIGKILL
             await age_on_server(conn.queue("default"), 3_600)
         assert (await work("hook_tasks:app", "--until-empty"))[0] == 0
+        (letter,) = await conn.queue("default").dead_letters.browse()
 
-    assert report.read_text() == "died\n"
+    assert report.read_text() == f"{letter.id} died: {letter.reason}\n"
 
 
 def test_a_marked_call_still_shows_its_task_and_arguments():

@@ -14,6 +14,7 @@ import os
 import sys
 from collections import defaultdict
 from collections.abc import AsyncIterator
+from contextvars import ContextVar
 from dataclasses import dataclass
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
@@ -393,6 +394,22 @@ async def deaths(conn: emq.Connector, ids: Ids) -> None:
     ids["waiting"] = (await export.aenqueue("waiting")).id
 
 
+async def job_facts(conn: emq.Connector, ids: Ids) -> None:
+    """A call waits with a time and a carried variable, and a hook with that variable and a death."""
+    from emq.queue.deaths import enqueue_hooks  # a worker would also run the hook
+
+    request_id = ContextVar[UUID]("request_id")
+    app, queue = emq.App(conn.url, carry=[request_id]), conn.queue("job_facts")
+    failed = app.task(queue=queue.name, name="failed")(lambda: None)
+    export = app.task(queue=queue.name, name="export", on_dead=failed)(lambda: None)
+    request_id.set(UUID(int=7))
+    ids["dead"] = (await export.aenqueue()).id
+    [job] = await queue.claim_batch(1)
+    await queue.retry(job.id, job.token, max_attempts=1, error="out of paper")
+    await enqueue_hooks(queue)
+    ids["waiting"] = (await export.using(at=BERLIN_TIME).aenqueue()).id
+
+
 async def details(conn: emq.Connector, ids: Ids) -> None:
     """A call waits with arguments that have details."""
 
@@ -510,6 +527,7 @@ async def main(redis_url: str, report_file: str) -> None:
         failure_origins,
         skipped_repeats,
         deaths,
+        job_facts,
         details,
         result_details,
         lane_names,
