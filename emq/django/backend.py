@@ -36,6 +36,7 @@ from .declarations import (
     declare,
     discover,
     find,
+    name_of,
     options_of,
     warn_if_in_script,
 )
@@ -139,7 +140,7 @@ class EmqBackend(_VersionChecked):
         self.validate_task(task)
         check_arguments(task, args, kwargs)
         warn_if_in_script(task)
-        path, run_after = task.module_path, task.run_after
+        path, run_after = name_of(task), task.run_after
         call = Call.of(task, self.alias, *as_sent(path, args, kwargs))
         if run_after is not None and timezone.is_naive(run_after):
             run_after = timezone.make_aware(run_after, timezone.get_default_timezone())

@@ -34,7 +34,7 @@ RESULT_ATTRIBUTES = {
 
 TASK_OPTIONS = {
     "queue": "pass queue_name to @task",
-    "name": "omit it, because Django names a task by its module path",
+    "name": "use @emq.django.options(name=...)",
     "bind": _CONTEXT,
     "max_retries": "use @emq.django.options(attempts=...), which includes the first run",
     "rate_limit": "use a task of an emq.App, because Django's tasks have no rate limits",

@@ -1,6 +1,7 @@
 """The tasks that a project declares, and their emq options.
 
-A job names its task by module path. That module is imported only if its source declares the task.
+A job names its task by module path, unless the task has the ``name`` option. The module of a path is imported only if
+its source declares the task.
 """
 
 from __future__ import annotations
@@ -40,10 +41,16 @@ _NO_OPTIONS = TaskOptions("task")
 
 _declared: dict[str, Any] = {}
 
+_path_by_name: dict[str, str] = {}
+"""The module path of each task that has the ``name`` option."""
 
-@refusing_options("options()", TASK_OPTIONS)
+
+@refusing_options(
+    "options()", {option: advice for option, advice in TASK_OPTIONS.items() if option != "name"}
+)
 def options(
     *,
+    name: str | None = None,
     attempts: int | None = None,
     timeout: Duration | None = None,
     backoff: Duration | Backoff | None = None,
@@ -60,6 +67,9 @@ def options(
         def nightly_report(): ...
 
     Args:
+        name: the name by which jobs, results and schedules refer to the task. The default is its module path. When you
+            rename the function, pass the path that it had, as in ``"shop.tasks.send_welcome"``. If you also move it,
+            the worker must import the new module at startup, as it does an app's ``tasks`` module.
         attempts: how many times the task may run before it fails permanently. The default is 1.
         timeout: the time limit of one attempt. A ``def`` task's thread may still be running when ``task_finished``
             reports the timeout. If the task has a priority, that signal waits for the thread.
@@ -73,7 +83,7 @@ def options(
         MalformedArgument: an option is invalid, or the function already has options that would be lost.
     """
     validated = TaskOptions(
-        "task",
+        "task" if name is None else name,
         attempts,
         timeout,
         backoff,
@@ -86,12 +96,19 @@ def options(
 
     def decorate(target: T) -> T:
         function: Any = getattr(target, "func", target)  # the decorators work in either order
-        if discarded := getattr(function, "emq_options", _NO_OPTIONS).discarded_by(validated):
+        discarded = getattr(function, "emq_options", _NO_OPTIONS).discarded_by(validated)
+        if getattr(function, "emq_name", None) not in (None, name):
+            discarded = sorted([*discarded, "name"])
+        if discarded:
             raise MalformedArgument(
                 f"{getattr(function, '__qualname__', 'a task')} has options() twice, which would discard options "
                 f"({', '.join(discarded)}); put all options in one decorator, or for a second schedule, declare a "
                 "second task that calls this one"
             )
+        if name is not None:
+            path = f"{function.__module__}.{function.__qualname__}"
+            _require_own_name(name, path)
+            function.emq_name, _path_by_name[name] = name, path
         function.emq_options = validated
         return target
 
@@ -101,6 +118,22 @@ def options(
 def options_of(task: Any) -> TaskOptions:
     """Return the options of a Django task."""
     return getattr(task.func, "emq_options", _NO_OPTIONS)
+
+
+def name_of(task: Any) -> str:
+    """Return the name of a Django task in its jobs. Raise ``MalformedArgument`` if another task has that name."""
+    path: str = task.module_path
+    name: str = getattr(task.func, "emq_name", path)
+    _require_own_name(name, path)
+    return name
+
+
+def _require_own_name(name: str, path: str) -> None:
+    if (other := _path_by_name.get(name, path)) != path:
+        raise MalformedArgument(
+            f"tasks {other} and {path} are both named {name}, so the calls of both would run the same function; "
+            "give one of them another name with @emq.django.options(name=...)"
+        )
 
 
 def check_declaration(task: Any) -> None:
@@ -146,9 +179,9 @@ def declare(task: Any) -> None:
         _declared[task.module_path] = task
 
 
-def find(path: str) -> Any | None:
-    """Return the task with this module path, if there is one. After a move, the old module may only import it."""
-    return _declared.get(path) or _import_task(path)
+def find(name: str) -> Any | None:
+    """Return the task with this name, if there is one. After a move, the old module may only import it."""
+    return _declared.get(_path_by_name.get(name, name)) or _import_task(name)
 
 
 @functools.lru_cache(maxsize=1_000)
@@ -169,6 +202,7 @@ def _import_task(path: str) -> Any | None:
 
 
 def _loaded_task(path: str) -> Any | None:
+    path = _path_by_name.get(path, path)
     module, _, name = path.rpartition(".")
     # Neither a lazy module nor a lazy object is evaluated.
     value = inspect.getattr_static(sys.modules.get(module), name, None)

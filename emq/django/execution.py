@@ -28,7 +28,7 @@ from ..worker.slots import start_with
 from ..worker.tasks.runner import Runner
 from ..worker.tasks.task_workload import cannot_run
 from .calls import Call, as_stored
-from .declarations import check_arguments, options_of
+from .declarations import check_arguments, name_of, options_of
 from .framework import InvalidTask, base, signals
 from .progress import ProgressReporter
 from .records import Attempt, Error, Record, load
@@ -45,7 +45,7 @@ class DjangoRunner(Runner):
     """Runs the jobs of one Django task. Its emq task has a `Call` as its only argument."""
 
     def __init__(self, declared: Any, in_test_thread: RunBlocking | None) -> None:
-        options, path = options_of(declared), declared.module_path
+        options, path = options_of(declared), name_of(declared)
         task: TaskDefinition[..., ..., Any] = TaskDefinition(
             _signature, name=path, attempts=options.attempts, timeout=options.timeout, backoff=options.backoff
         )
@@ -106,7 +106,7 @@ class Execution:
     def __init__(self, job: HeldJob, task: Any, call: Call) -> None:
         self._job = job
         self._task = task
-        self._record = Record(task.module_path, call)
+        self._record = Record(name_of(task), call)
         self._progress = ProgressReporter(job)
         self._is_interrupted = False
 

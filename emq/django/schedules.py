@@ -13,7 +13,7 @@ from ..errors import MalformedArgument
 from ..queue.declarations import Declarations
 from ..queue.queue import Queue
 from .calls import Call
-from .declarations import check_arguments, check_declaration, discover, options_of
+from .declarations import check_arguments, check_declaration, discover, name_of, options_of
 from .project import PROJECT
 
 _EVENT_KEYS = {
@@ -37,7 +37,7 @@ def schedules_of(queue: Queue, alias: str) -> Declarations:
         MalformedArgument: a scheduled task requires arguments, or `check_declaration` refuses a task of the queue.
     """
     prefix, schedules = f"django:{alias}:", []
-    for path, task in discover().items():
+    for task in discover().values():
         if (task.backend, task.queue_name) != (alias, queue.name):
             continue
         check_declaration(task)
@@ -49,8 +49,8 @@ def schedules_of(queue: Queue, alias: str) -> Declarations:
             raise MalformedArgument(
                 f"a task with a cron schedule must not require arguments; {error}"
             ) from None
-        call = Call.of(task, alias, [], {})
-        schedule = options_of(task).schedule(call.payload(path))
-        schedules.append(replace(schedule, name=prefix + path, lane=call.lane, tz=settings.TIME_ZONE))
+        name, call = name_of(task), Call.of(task, alias, [], {})
+        schedule = options_of(task).schedule(call.payload(name))
+        schedules.append(replace(schedule, name=prefix + name, lane=call.lane, tz=settings.TIME_ZONE))
     # A schedule that emq 0.4.0 stored is in no list of declarations, so it is recognized by its prefix.
     return Declarations(queue, schedules, PROJECT, adopts=prefix, log=_Log(logging.getLogger("emq.repeats")))

@@ -14,7 +14,10 @@ _STARTED_AT = time.time()
 
 
 def declares_task(path: str) -> bool:
-    """Return whether ``package.module.function`` is a top-level function with the decorator ``task``."""
+    """Return whether ``package.module.function`` is a top-level function with the decorator ``task``.
+
+    A function of that module counts too if it has been renamed, and a decorator gives it the path as its ``name``.
+    """
     module, _, name = path.rpartition(".")
     statements, _ = _read(module)
     decorator_names = {"task", "tasks.task", "django.tasks.task", "django_tasks.task"} | {
@@ -27,9 +30,20 @@ def declares_task(path: str) -> bool:
     return any(
         ast.unparse(decorator.func if isinstance(decorator, ast.Call) else decorator) in decorator_names
         for node in statements
-        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef) and node.name == name
+        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
+        and (node.name == name or path in _given_names(node.decorator_list))
         for decorator in node.decorator_list
     )
+
+
+def _given_names(decorators: list[ast.expr]) -> list[object]:
+    return [
+        keyword.value.value
+        for decorator in decorators
+        if isinstance(decorator, ast.Call)
+        for keyword in decorator.keywords
+        if keyword.arg == "name" and isinstance(keyword.value, ast.Constant)
+    ]
 
 
 def import_origins(path: str) -> Iterator[str]:

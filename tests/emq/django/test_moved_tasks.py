@@ -1,14 +1,16 @@
-"""The waiting jobs of a task that has moved still run, if its old module imports it."""
+"""The waiting jobs of a task that has moved still run, if it keeps its name or its old module imports it."""
 
 from __future__ import annotations
 
 import importlib
+import json
 import os
 import sys
 
 import pytest
 from asgiref.sync import sync_to_async
 
+import emq
 from emq.testing import run_until_empty
 from tests.emq.django.in_process import django_handler, django_project
 
@@ -30,6 +32,7 @@ def deploy(tmp_path, monkeypatch, emq_conn):
         for name in [name for name in sys.modules if name.partition(".")[0] == "moving"]:
             del sys.modules[name]
         declarations._declared.clear()
+        declarations._path_by_name.clear()
         declarations._import_task.cache_clear()
 
     def deploy(files: dict[str, str]) -> None:
@@ -47,6 +50,7 @@ def deploy(tmp_path, monkeypatch, emq_conn):
         from emq.django import declarations
 
         monkeypatch.setattr(declarations, "_declared", {})
+        monkeypatch.setattr(declarations, "_path_by_name", {})
         yield deploy
         forget()
 
@@ -123,3 +127,85 @@ async def test_an_imported_name_that_is_no_task_does_not_run(deploy, emq_conn, f
 
     assert (stats.completed, stats.dead) == (0, 1)
     assert "cannot import" not in caplog.text
+
+
+def source(function: str, *decorators: str) -> str:
+    header = "import emq.django\nfrom tests.emq.django.project.demo.framework import task\n"
+    return header + "".join(f"@{each}\n" for each in decorators) + f"def {function}(): return {function!r}\n"
+
+
+KEEP_NAME = 'emq.django.options(name="moving.old.send")'
+
+
+@pytest.mark.parametrize(
+    ("module", "decorators", "imported"),
+    [
+        ("new", ("task", KEEP_NAME), "new"),
+        ("new", (KEEP_NAME, "task"), "new"),
+        ("old", ("task", KEEP_NAME), ""),
+    ],
+    ids=["moved", "options first", "not loaded"],
+)
+async def test_a_renamed_task_runs_its_waiting_jobs_and_sends_its_old_name(
+    deploy, emq_conn, module, decorators, imported
+):
+    id, stats = await run_after_move(deploy, emq_conn, {module: source("mail", *decorators)}, imported)
+
+    mail = importlib.import_module(f"moving.{module}").mail
+    assert (stats.completed, (await mail.aget_result(id)).return_value) == (1, "mail")
+    await mail.aenqueue()
+    assert json.loads((await emq_conn.queue("default").claim()).payload)["task"] == "moving.old.send"
+
+
+async def test_the_old_code_reads_the_result_of_a_renamed_task(deploy, emq_conn):
+    id, _ = await run_after_move(deploy, emq_conn, {"old": source("mail", "task", KEEP_NAME)}, "")
+    deploy({"old": TASK.format("send")})
+
+    assert (await importlib.import_module("moving.old").send.aget_result(id)).return_value == "mail"
+
+
+async def test_a_renamed_task_keeps_its_schedule(deploy, emq_conn):
+    from emq.django.schedules import schedules_of
+
+    deploy({"new": source("mail", "task", KEEP_NAME.replace(")", ', cron="0 3 * * *")'))})
+    importlib.import_module("moving.new")
+
+    schedules = schedules_of(emq_conn.queue("default"), "default").schedules
+
+    assert ("django:default:moving.old.send", "moving.old.send") in [
+        (schedule.name, json.loads(schedule.payload)["task"]) for schedule in schedules
+    ]
+
+
+async def test_a_new_function_with_the_old_path_needs_a_name_of_its_own(deploy, emq_conn):
+    renamed = source("mail", "task", KEEP_NAME)
+    deploy({"old": renamed + source("send", "task")})
+    with pytest.raises(emq.MalformedArgument, match="both named"):
+        await importlib.import_module("moving.old").send.aenqueue()
+    with pytest.raises(emq.MalformedArgument, match="both named"):
+        django_handler()
+
+    deploy({"old": renamed + source("send", 'emq.django.options(name="second")', "task")})
+    tasks = importlib.import_module("moving.old")
+    results = [await tasks.mail.aenqueue(), await tasks.send.aenqueue()]
+    await run_until_empty(emq_conn.queue("default"), django_handler())
+
+    for result in results:
+        await result.arefresh()
+    assert [result.return_value for result in results] == ["mail", "send"]
+
+
+@pytest.mark.parametrize(
+    ("code", "message"),
+    [
+        (source("mail", "task", KEEP_NAME) + source("other", "task", KEEP_NAME), "both named"),
+        (source("mail", "task", "emq.django.options(attempts=2)", KEEP_NAME), r"discard options \(name\)"),
+        (source("mail", "task", 'emq.django.options(name="")'), "name must be"),
+    ],
+    ids=["taken", "discarded", "empty"],
+)
+def test_a_mistaken_name_is_refused_at_import(deploy, code, message):
+    deploy({"new": code})
+
+    with pytest.raises(emq.MalformedArgument, match=message):
+        importlib.import_module("moving.new")
