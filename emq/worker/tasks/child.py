@@ -1,7 +1,8 @@
 """The main loop of a task's child process; see `emq.worker.tasks.processes`.
 
 For each job, the child receives the task's import location and confirms that it has imported the task. It then receives
-the payload and replies with the outcome.
+the payload and replies with the outcome. In between, a task that takes its job may send requests; see
+`emq.worker.tasks.child_job`.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ import socket
 import sys
 from collections.abc import Awaitable, Callable, Iterator
 from contextvars import copy_context
-from functools import cache
+from functools import cache, partial
 from types import ModuleType
 from typing import Any, cast
 
@@ -37,6 +38,7 @@ from ...support.escaping import SafeFormatter
 from ...support.output import LOG_LAYOUT_WITH_PID, escape_unencodable, outlive_terminal, print_promptly
 from ...support.signals import hangup_would_kill
 from ...support.subprocesses import die_with_parent
+from .child_job import JobFields, WorkerRecords
 from .child_protocol import (
     LENGTH_PREFIX,
     Location,
@@ -62,7 +64,9 @@ def main() -> None:
     outlive_terminal()
     escape_unencodable()
     while True:
-        location, sys.argv, log_level, options, decimal_fields, job, test = json.loads(_receive(channel))
+        location, sys.argv, log_level, options, decimal_fields, job, fields, test = json.loads(
+            _receive(channel)
+        )
         if test:
             _redirect(*test)
         try:
@@ -77,8 +81,9 @@ def main() -> None:
         current_job.set([RunningJob(*job)] if job else [])
         decimal.setcontext(decode_decimal_context(decimal_fields))
         channel.sendall(frame_message(encode_returned(DONE)))
+        records = fields and WorkerRecords(JobFields(*fields), partial(_exchange, channel))
         with _restoring_folder():
-            channel.sendall(frame_message(_run(runner, _receive(channel))))
+            channel.sendall(frame_message(_run(runner, _receive(channel), records)))
 
 
 @contextlib.contextmanager
@@ -92,7 +97,7 @@ def _restoring_folder() -> Iterator[None]:
 
 
 class _ChildRunner(Runner):
-    """Runs a plain ``def`` task in the main thread, without an event loop. There is no job."""
+    """Runs a plain ``def`` task in the main thread, without an event loop. Only a task that takes it has a job."""
 
     carrier = Carrier(())
 
@@ -167,15 +172,18 @@ def _load_script(path: str) -> ModuleType:
     return module
 
 
-def _run(runner: _ChildRunner, payload: bytes) -> bytes:
+def _run(runner: _ChildRunner, payload: bytes, records: WorkerRecords | None) -> bytes:
     try:
-        work = _await_value(runner.run(cast("Any", None), runner.read(*parse_payload(payload)[1:])))
+        job = cast("Any", records and records.job(payload))
+        work = _await_value(runner.run(job, runner.read(*parse_payload(payload)[1:])))
         with applied(runner.carrier.read(payload)):
             outcome = copy_context().run(asyncio.run if runner.task.is_async else run_now, work)
         return encode_returned(outcome)
     except BaseException as error:
         return encode_raised(ungrouped(error))
     finally:
+        if records is not None:
+            records.close()
         for stream in (sys.stdout, sys.stderr):  # flush now, because this process ends by SIGKILL
             with contextlib.suppress(OSError, ValueError):
                 stream.flush()
@@ -183,6 +191,11 @@ def _run(runner: _ChildRunner, payload: bytes) -> bytes:
 
 async def _await_value(value: Awaitable[object]) -> object:
     return await value
+
+
+def _exchange(channel: socket.socket, message: bytes) -> bytes:
+    channel.sendall(frame_message(message))
+    return _receive(channel)
 
 
 def _receive(channel: socket.socket) -> bytes:

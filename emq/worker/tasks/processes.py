@@ -31,6 +31,7 @@ from ...results import DONE, Again
 from ...support.subprocesses import describe_exit, python_command
 from ..memory_limit import MemoryLimit
 from ..options import JobPolicy
+from .child_job import REQUEST_PREFIX, JobFields, answer
 from .child_protocol import (
     LENGTH_PREFIX,
     Location,
@@ -52,8 +53,10 @@ log: logging.Logger = logging.getLogger("emq.worker")
 
 _IS_UNIX = os.name == "posix"
 
-_Source: TypeAlias = tuple[Location, dict[str, Any], RunningJob | None]
-"""Where a child finds a task, the values of `CHILD_OPTIONS`, and the job that it is about to run."""
+_Source: TypeAlias = tuple[Location, dict[str, Any], RunningJob | None, JobFields | None]
+"""Where a child finds a task, the values of `CHILD_OPTIONS`, and the job that it is about to run. The last item is
+``None`` unless the task takes its job.
+"""
 
 # Set sys.path before the import, so that the child loads the same emq as the worker.
 _BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.worker.tasks.child import main; main()"
@@ -79,8 +82,9 @@ class ProcessRunner(Runner):
 
     async def _ask_child(self, job: HeldJob) -> object:
         with self._entered(job, None):
-            source = (self._location, self._options, running_job())
-            return await self._pool.run(source, job.payload, self.task.timeout_ms)
+            fields = JobFields.of(job) if self.task.arguments.job_parameters else None
+            source = (self._location, self._options, running_job(), fields)
+            return await self._pool.run(source, job, self.task.timeout_ms)
         return DONE  # a middleware has suppressed the exception
 
 
@@ -99,10 +103,6 @@ def _locate(task: TaskDefinition[..., ..., Any]) -> Location:
     """
     if refusal := system_refusal(task):
         raise MalformedArgument(refusal)
-    if task.arguments.job_parameters:
-        raise MalformedArgument(
-            f"task {task.name} has process=True, so it cannot take the job as an argument"
-        )
     function = task.function
     module, attribute = sys.modules.get(function.__module__), getattr(function, "__qualname__", "")
     module_attribute = getattr(module, attribute, None)
@@ -131,7 +131,7 @@ class ProcessPool:
         self.memory_limit: MemoryLimit | None = None
         self._idle_children: list[_Child] = []
 
-    async def run(self, source: _Source, payload: bytes, timeout_ms: int | None) -> object:
+    async def run(self, source: _Source, job: HeldJob, timeout_ms: int | None) -> object:
         """Run a job in a child and return its outcome, or raise what the task raised. Cancelling kills the child.
 
         Raises:
@@ -140,7 +140,9 @@ class ProcessPool:
         """
         child = await self._get_ready_child(source)
         too_slow = Again(error=f"the task took longer than {timeout_ms} ms, so its process was killed")
-        reply = await child.ask(payload, None if timeout_ms is None else timeout_ms / 1_000, too_slow)
+        reply = await child.ask(
+            job.payload, None if timeout_ms is None else timeout_ms / 1_000, too_slow, job
+        )
         if is_error(reply):  # it may have left the process broken, as a failed GPU call does
             await child.kill()
         elif self.memory_limit and (size_mib := self.memory_limit.exceeding_mib(child.pid)):
@@ -193,7 +195,7 @@ class _Child:
 
     async def prepare(self, source: _Source) -> _Child:
         """Have the child import a task. If that fails, kill the child."""
-        location, options, job = source
+        location, options, job, fields = source
         too_slow = ProcessDied(f"the task's process did not start within {START_TIMEOUT_S} s")
         test = redirection.current()
         # The lifespan does not run in the child, so the child needs the decimal context that it left.
@@ -204,6 +206,7 @@ class _Child:
             options,
             encode_decimal_context(decimal.getcontext()),
             job,
+            fields,
             test and [test.server_url(), test.session_due_ms, test.test_due_ms],
         ]
         reply = await self.ask(json.dumps(setup).encode(), START_TIMEOUT_S, too_slow)
@@ -214,14 +217,24 @@ class _Child:
             raise
         return self
 
-    async def ask(self, message: bytes, timeout_s: float | None, too_slow: Exception) -> bytes:
-        """Send a message and return the reply. If that fails or is cancelled, kill the child."""
+    async def ask(
+        self, message: bytes, timeout_s: float | None, too_slow: Exception, job: HeldJob | None = None
+    ) -> bytes:
+        """Send a message and return the reply. If that fails or is cancelled, kill the child.
+
+        Args:
+            job: the job about which the child may make requests before it replies.
+        """
         try:
             async with asyncio.timeout(timeout_s):
-                with contextlib.suppress(ConnectionError):  # `_read` reports how the child died
-                    await asyncio.get_running_loop().sock_sendall(self._channel, frame_message(message))
-                (size,) = LENGTH_PREFIX.unpack(await self._read(LENGTH_PREFIX.size))
-                return bytes(await self._read(size))
+                while True:
+                    with contextlib.suppress(ConnectionError):  # `_read` reports how the child died
+                        await asyncio.get_running_loop().sock_sendall(self._channel, frame_message(message))
+                    (size,) = LENGTH_PREFIX.unpack(await self._read(LENGTH_PREFIX.size))
+                    reply = bytes(await self._read(size))
+                    if job is None or not reply.startswith(REQUEST_PREFIX):
+                        return reply
+                    message = await answer(job, reply)
         except BaseException as error:
             await self.kill()
             if isinstance(error, TimeoutError):

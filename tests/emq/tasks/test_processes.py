@@ -218,12 +218,8 @@ def test_a_script_without_a_main_guard_fails_with_a_hint_to_add_one(
 def test_tasks_that_a_child_cannot_run_are_refused_when_the_worker_starts() -> None:
     def local() -> None: ...
 
-    def with_job(job: emq.SyncJob) -> None: ...
-
     with pytest.raises(MalformedArgument, match="top level"):
         emq.tasks(emq.App().task(process=True)(local))
-    with pytest.raises(MalformedArgument, match="cannot take the job"):
-        emq.tasks(emq.App().task(process=True)(with_job))
 
 
 async def test_a_child_receives_only_the_options_that_it_needs(jobs):
