@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import enum
+import sys
 import threading
 import uuid
 from contextvars import ContextVar, copy_context
@@ -13,10 +14,14 @@ import pytest
 import sqlalchemy as sa
 
 import emq
+from emq.app import carry as carry_module
 from emq.errors import MalformedArgument
 from emq.monitoring.journal import read_last_runs
+from emq.queue import due_times
+from emq.support import facts
 from emq.support.stamps import read_stamp
 from emq.testing import run_until_empty
+from emq.worker import carrying
 from tests.emq.tasks import carry_tasks
 from tests.emq.tasks.carry_tasks import add_request_id, request_id
 from tests.support.log_events import records
@@ -251,3 +256,28 @@ def test_carry_must_list_distinct_context_variables(carry, problem):
     with pytest.raises(MalformedArgument, match=problem):
         emq.App(carry=carry)
     assert emq.App(carry=iter([request_id, request_id])).carry == (request_id,)
+
+
+@pytest.mark.parametrize("variables", [[], [request_id]], ids=["unused", "used"])
+async def test_only_an_app_that_carries_variables_runs_any_of_this_code_for_each_job(jobs, variables):
+    files, calls = {module.__file__ for module in (carry_module, carrying, due_times, facts)}, []
+    echo = echo_in(emq.App(jobs.conn.url, carry=variables), queue=jobs.name)
+
+    def note_call(frame, event, _):
+        if event == "call" and frame.f_code.co_filename in files:
+            calls.append(frame.f_code.co_name)
+
+    async def count_calls(job_count: int) -> int:
+        calls.clear()
+        sys.setprofile(note_call)
+        try:
+            for _ in range(job_count):
+                await echo.aenqueue()
+                await echo.prepare().aenqueue()
+            await emq.Worker(jobs, emq.tasks(echo.app)).run(until_empty=True)
+        finally:
+            sys.setprofile(None)
+        return len(calls)
+
+    assert (await count_calls(1) < await count_calls(3)) == bool(variables)
+    assert len(echo.seen) == 8
