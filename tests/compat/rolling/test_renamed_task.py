@@ -13,6 +13,7 @@ import pytest
 
 import emq
 from emq.monitoring.fleet import ranked_workers
+from tests.emq.django.new_project import FRAMEWORK, Project
 from tests.support.releases import NEW, OLD, require
 from tests.support.waiting import eventually
 
@@ -98,3 +99,46 @@ def test_each_job_runs_once_and_can_be_cancelled_by_its_id(start, tmp_path, emq_
     assert [cancelled.status(), cancelled_later.status()] == ["cancelled"] * 2
     counts = old_queue.counts()
     assert (counts.waiting, counts.scheduled, counts.active, counts.dead) == (0, 0, 0, 0)
+
+
+DJANGO_SETTINGS = """
+INSTALLED_APPS += ["emq.django", "shop"]
+TASKS = {"default": {"BACKEND": "emq.django.EmqBackend", "QUEUES": ["default"], "OPTIONS": {"OUTBOX": False}}}
+"""
+DJANGO_TASK = f"""
+import emq.django
+from {FRAMEWORK} import task
+
+{{}}(order):
+    return [order, emq.__version__]
+"""
+
+
+def test_a_renamed_django_task_shares_its_jobs_with_the_old_code(tmp_path, emq_server, monkeypatch):
+    def project(release, declaration: str, settings: str = "") -> Project:
+        (folder := tmp_path / release.version).mkdir()
+        monkeypatch.setenv("PYTHONPATH", str(release.root))
+        files = {"shop/__init__.py": "", "shop/tasks.py": DJANGO_TASK.format(declaration)}
+        return Project(folder, emq_server, DJANGO_SETTINGS + settings, files)
+
+    def new_shell(code: str) -> str:
+        return new.shell(f"from shop.tasks import send_reminder as task; {code}").strip()
+
+    require(OLD)
+    old = project(OLD, "@task\ndef remind")
+    new = project(
+        NEW,
+        '@task(queue_name="mail")\n@emq.django.options(name="shop.tasks.remind")\ndef send_reminder',
+        'TASKS["default"]["QUEUES"] += ["mail"]',
+    )
+    ids = [new_shell("print(task.using(queue_name='default').enqueue(0).id)")]
+    old.manage("emq_worker", "--until-empty")
+    sent, cancelled = old.shell(
+        "from shop.tasks import *; print(*(remind.enqueue(n).id for n in (1, 2)))"
+    ).split()
+    ids += [sent, new_shell(f"task.get_result({cancelled!r}).cancel(); print(task.enqueue(3).id)")]
+
+    assert "jobs done: 2," in new.manage("emq_worker", "--until-empty")
+    assert new_shell(f"print([task.get_result(id).return_value for id in {ids}])") == str(
+        [[0, OLD.version], [1, NEW.version], [3, NEW.version]]
+    )

@@ -6,11 +6,13 @@ import json
 import sys
 from collections import Counter
 from typing import NamedTuple
+from unittest.mock import AsyncMock, Mock
 
 import psutil
 import pytest
 
 import emq
+from emq.cli.runner.retirement import Retirement
 from emq.worker.memory_limit import MemoryLimit
 from tests.emq.control.work_command import Work
 
@@ -132,6 +134,22 @@ async def test_a_limit_below_the_initial_size_still_runs_every_job(leak):
 @pytest.mark.thorough
 async def test_memory_that_a_job_has_freed_does_not_count(leak):
     assert jobs_per_process(await leak("tidy", [LIMIT_KIB, 0], "--concurrency", "1")) == [2]
+
+
+@pytest.mark.parametrize("is_part", [False, True], ids=["another job", "the rest of a batch"])
+async def test_no_job_starts_before_the_event_loop_has_stopped_the_workers(monkeypatch, is_part):
+    call, group, handler = Mock(part=[]), Mock(is_stopping=False), AsyncMock()
+    monkeypatch.setattr("emq.cli.runner.retirement.current_call", lambda: call)
+    (middleware,) = Retirement(Mock(max_memory_mib=1, max_jobs=None), group, Mock(), Mock()).middleware
+
+    await middleware(
+        "first", handler
+    )  # this does not suspend, so the loop has no turn, as under a busy thread
+    call.part = ["item"] * is_part
+    await middleware("second", handler)
+
+    assert not group.stop_claiming.called
+    assert (handler.await_count, call.decline.call_count) == ((2, 0) if is_part else (1, 1))
 
 
 def test_a_process_that_cannot_be_measured_counts_as_within_the_limit(monkeypatch):
