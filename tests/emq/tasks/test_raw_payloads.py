@@ -161,7 +161,8 @@ async def test_a_raw_worker_says_once_that_it_leaves_the_records_and_purging_kee
         await until(webhooks.counts, holds=lambda counts: not counts.dead)
 
     assert len(records(caplog, "emq.worker.hooks_left")) == 1
-    assert await emq_conn.command("LRANGE", Keyspace("webhooks").deaths, 0, -1) == [FORGED.encode()]
+    (record,) = await emq_conn.command("LRANGE", Keyspace("webhooks").deaths, 0, -1)
+    assert record.startswith(FORGED[:-1].encode() + b',"died":')
 
 
 async def test_stats_counts_every_pending_hook_until_the_manual_s_command_deletes_them(emq_conn, emq_server):
