@@ -89,8 +89,8 @@ def no_unix_sockets(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture
 def no_fcntl(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Hide ``fcntl`` and ``AF_UNIX`` from the Pythons that the test starts."""
-    hide = "import socket, sys; sys.modules['fcntl'] = None; del socket.AF_UNIX"
+    """Hide ``fcntl`` and ``AF_UNIX`` from the Pythons that the test starts, and psutil, which needs them here."""
+    hide = "import socket, sys; sys.modules['fcntl'] = sys.modules['psutil'] = None; del socket.AF_UNIX"
     (tmp_path / "sitecustomize.py").write_text(hide)
     monkeypatch.setenv("PYTHONPATH", str(tmp_path), prepend=os.pathsep)
 

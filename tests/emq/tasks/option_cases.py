@@ -10,6 +10,7 @@ import time
 from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from types import FunctionType
+from unittest import mock
 
 import sqlalchemy as sa
 from django.db import transaction
@@ -130,6 +131,7 @@ class DjangoCase(Case):
         super().__init__(*args, function)
         queues = [self.jobs.name, self.elsewhere.name, self._steps.name]
         self.enter_context(django_project(self.jobs.conn.url, queues, self._database))
+        self.enter_context(mock.patch.dict("emq.django.declarations._path_by_name"))
         self._numbers = itertools.count()
 
     def task(self, *, queue: str | None = None, priority: int = 0, **options):
@@ -138,6 +140,7 @@ class DjangoCase(Case):
         # A function can belong to only one Django task, so each task gets a copy with a new name.
         original, name = self._function, f"task{next(self._numbers)}"
         function = FunctionType(original.__code__, original.__globals__, name, original.__defaults__)
+        function.__qualname__ = name
         return django_task(
             emq_options(**options)(function), queue_name=queue or self.jobs.name, priority=priority
         )

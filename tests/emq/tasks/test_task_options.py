@@ -31,6 +31,7 @@ WAYS = ["single", "batch", "flow parent", "flow child", "transaction"]
 
 DJANGO_WAYS = ["single", "transaction"]  # its Tasks framework has no batches or flows
 DJANGO_OPTIONS = {
+    "name",
     "queue",
     "priority",
     "attempts",
