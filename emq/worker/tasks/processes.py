@@ -23,6 +23,7 @@ from dataclasses import replace
 from typing import Any, TypeAlias
 
 from ... import redirection
+from ...app.app_task import AppTask
 from ...app.definition import TaskDefinition
 from ...app.job import HeldJob
 from ...errors import MalformedArgument, ProcessDied
@@ -72,6 +73,7 @@ class ProcessRunner(Runner):
         self._pool = pool
         self._options = {name: getattr(task.options, name) for name in CHILD_OPTIONS}
         self._location = _locate(task)
+        _require_carried_variables(task)
         if task.timeout_ms is not None:  # allow for startup; the pool enforces the exact limit
             self.policy = replace(
                 self.policy or JobPolicy(), timeout_ms=task.timeout_ms + START_TIMEOUT_S * 1_000
@@ -118,6 +120,20 @@ def _locate(task: TaskDefinition[..., ..., Any]) -> Location:
     raise MalformedArgument(
         f"task {task.name} has process=True, so it must be defined at the top level of a module or script"
     )
+
+
+def _require_carried_variables(task: TaskDefinition[..., ..., Any]) -> None:
+    """Raise ``MalformedArgument`` if a child could not reach the task's app, which lists the variables to set."""
+    module = sys.modules[task.function.__module__]
+    if (
+        isinstance(task, AppTask)
+        and task.app.carry
+        and not any(each is task for each in vars(module).values())
+    ):
+        raise MalformedArgument(
+            f"task {task.name} has process=True and its app has carry, so it must be declared in the module of its "
+            f"function, {module.__name__}, which is all that its child process imports"
+        )
 
 
 class ProcessPool:
