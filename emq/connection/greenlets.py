@@ -10,6 +10,7 @@ from __future__ import annotations
 import sys
 import threading
 from collections.abc import Callable
+from contextvars import Context
 from importlib import import_module
 from typing import Any, Protocol
 
@@ -40,7 +41,8 @@ def start_thread(function: Callable[[], None], name: str) -> None:
     if is_patched():
         get_original("_thread", "start_new_thread")(function, ())
     else:
-        threading.Thread(target=function, name=name, daemon=True).start()
+        # On a free-threaded Python, the thread would keep its creator's context, which may hold a whole web request.
+        Context().run(threading.Thread(target=function, name=name, daemon=True).start)
 
 
 def destroy_hub() -> None:

@@ -15,7 +15,8 @@ import asyncio
 import contextlib
 from collections import deque
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextvars import Context
 from typing import Any, TypeAlias
 
 from ..support.background import call_on
@@ -58,7 +59,7 @@ class JobThreads:
         self._loop = asyncio.get_running_loop()
         work = (future := self._loop.create_future(), function, on_end)
         if is_extra:
-            self._extra.submit(self._run, work).add_done_callback(lambda _: self._wake_loop())
+            _submit(self._extra, self._run, work).add_done_callback(lambda _: self._wake_loop())
         else:
             self._waiting.append(work)
             self._wake_thread()
@@ -73,7 +74,7 @@ class JobThreads:
         if not self._is_thread_coming and (self._waiting or self._finished):
             self._is_thread_coming = True
             try:
-                self._reserved.submit(self._run_waiting)
+                _submit(self._reserved, self._run_waiting)
             except RuntimeError as error:
                 # The process cannot start another thread, so the waiting calls fail with this error.
                 self._finished.extend([(work, None, error) for work in self._take_waiting()])
@@ -115,6 +116,11 @@ class JobThreads:
                 future.set_result(value)
             else:
                 future.set_exception(_raisable(error))
+
+
+def _submit(pool: ThreadPoolExecutor, function: Callable[..., None], *args: object) -> Future[None]:
+    """On a free-threaded Python, a thread that starts now would keep the current job's context for all later jobs."""
+    return Context().run(pool.submit, function, *args)
 
 
 def _raisable(error: BaseException) -> BaseException:

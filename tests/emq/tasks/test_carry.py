@@ -66,6 +66,30 @@ def test_an_id_is_in_the_log_of_its_job_follow_up_and_hook_and_in_no_other(emq_w
     assert sorted((tmp_path / "log").read_text().splitlines()) == sorted(expected)
 
 
+def test_a_process_task_whose_child_could_not_find_the_variables_is_refused():
+    elsewhere = emq.App(carry=[request_id]).task(process=True)(carry_tasks.log)
+    without_variables = emq.App().task(process=True)(carry_tasks.log)
+
+    with pytest.raises(MalformedArgument, match=r"carry.*tests\.emq\.tasks\.carry_tasks"):
+        emq.tasks(elsewhere)
+    assert emq.tasks(without_variables).queues == ["default"]
+
+
+async def test_a_thread_does_not_keep_the_id_of_the_job_that_started_it(default_queue):
+    """Only a free-threaded Python gives a new thread the context of its creator by default."""
+    seen = []
+
+    @(app := emq.App(carry=[request_id])).task
+    async def look() -> None:
+        seen.append(await asyncio.get_running_loop().run_in_executor(None, request_id.get))
+
+    for label in ("a", "b"):
+        await in_request(label, look.prepare).aenqueue()
+    await run_until_empty(default_queue, emq.tasks(app), options=ONE_SLOT)
+
+    assert seen == ["-", "-"]
+
+
 async def test_concurrent_jobs_and_their_middleware_keep_their_own_ids(default_queue):
     all_started, seen = asyncio.Barrier(len(LABELS)), []
 
