@@ -28,6 +28,10 @@ _SCALAR_TYPES = (str, int, float, bool, type(None))
 log: logging.Logger = logging.getLogger("emq.tasks")
 
 
+class _TooLarge(ValueError):
+    pass
+
+
 class Carrier:
     """The variables that one app, or one Django backend, carries.
 
@@ -61,8 +65,8 @@ class Carrier:
             if (value := variable.get(_UNSET)) is not _UNSET:
                 try:
                     fields[name] = _encode(value)
-                except (ValueError, RuntimeError):  # that includes a value which contains itself
-                    self._warn_once(name, value)
+                except (ValueError, RuntimeError) as error:  # that includes a value which contains itself
+                    self._warn_once(name, "is larger" if isinstance(error, _TooLarge) else "is neither")
         return with_stamp(with_fact(payload, "carry", fields) if fields else payload, stamp)
 
     def read(self, payload: bytes) -> Carried:
@@ -73,14 +77,14 @@ class Carrier:
                 values[self.variables[name]] = _decode(stored)
         return values
 
-    def _warn_once(self, name: str, value: object) -> None:
+    def _warn_once(self, name: str, problem: str) -> None:
         if name not in self._warned_names:
             self._warned_names.add(name)
             log.warning(
                 "a job was enqueued without the context variable %s, whose value must be JSON or a UUID, "
-                "of at most 1 KB; its type is %s",
+                "of at most 1 KB, but %s",
                 name,
-                type(value).__name__,
+                problem,
                 extra={"event_key": "emq.tasks.not_carried"},
             )
 
@@ -113,7 +117,7 @@ def _encode(value: object) -> str | list[str]:
 
 def _require_small(text: str) -> str:
     if len(text) > MAX_VALUE_BYTES or len(text.encode()) > MAX_VALUE_BYTES:  # a lone surrogate raises too
-        raise ValueError("the value is too large")
+        raise _TooLarge
     return text
 
 

@@ -122,7 +122,8 @@ class HeldJob(NamedTuple):
 
         It is the occurrence of the job's schedule, or the time that ``at``, ``delay`` or ``debounce`` chose, or else
         the time of the call. If missed occurrences have become one job, it is the latest of them. The time is in the
-        zone of the cron schedule that the job or its task has, or else in UTC.
+        zone of the cron schedule that the job or its task has, or else in UTC. An ``on_dead`` task has the time of the
+        job that died.
         """
         return read_due_time(self.id, self.payload, self.records.zones.get(self.task_name or "", ""))
 

@@ -6,7 +6,7 @@ import re
 import time
 from collections import Counter
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from datetime import UTC, datetime
+from datetime import UTC, date, datetime
 from functools import partial
 from typing import Annotated
 
@@ -287,9 +287,13 @@ def cancel_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
 def run_repeat(queue: str, name: str, at: str | None, url: str, as_json: bool) -> None:
     """Enqueue a repeat's job now, for `emq repeats --run`. A periodic task's own name is accepted too."""
     try:
-        occurrence = None if at is None else datetime.fromisoformat(at)
+        occurrence = (
+            None if at is None else (date if len(at) <= len("2026-03-28") else datetime).fromisoformat(at)
+        )
     except ValueError:
-        raise typer.BadParameter(f"--at must be a time like 2026-03-28T23:55, not {at!r:.60}") from None
+        raise typer.BadParameter(
+            f"--at must be like 2026-03-28 or 2026-03-28T23:55, not {at!r:.60}"
+        ) from None
 
     async def run(conn: Connector) -> tuple[str | None, str]:
         repeats = conn.queue(queue).repeats

@@ -54,6 +54,7 @@ CALL_OPTIONS = {
     "eta": "call task.using(run_after=...).enqueue(...)",
     "queue": "call task.using(queue_name=...).enqueue(...)",
     "task_id": "read the id from the result",
+    "key": "use a task of an emq.App, because Django's tasks have no deduplication keys",
     "link": _NEXT_STEP,
     "link_error": _RECEIVER,
     "max_retries": TASK_OPTIONS["max_retries"],

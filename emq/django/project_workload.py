@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from ..app.carry import applied
 from ..keys import Keyspace
 from ..outbox.store import RunBlocking, Store
 from ..queue.priorities import DJANGO_RANKS
@@ -17,6 +18,7 @@ from ..worker.tasks.runner import Runner
 from ..worker.tasks.task_workload import TaskWorkload
 from .carry import carrier_of
 from .declarations import discover, find
+from .due_times import dead_job
 from .execution import DjangoRunner, take_signalled_failure
 from .records import load
 
@@ -65,8 +67,7 @@ class ProjectWorkload(TaskWorkload):
         record = await load(queue, job_id)
         runner = record and record.status == "FAILED" and self.runners.get(record.task)
         if record is not None and isinstance(runner, DjangoRunner):
-            row = Keyspace(queue.name).job(job_id)
-            payload = self.read_carried and await queue.conn.command("HGET", row, "payload")
+            payload = await queue.conn.command("HGET", Keyspace(queue.name).job(job_id), "payload")
             async with self.turn or contextlib.nullcontext():  # a receiver may write to SQLite
-                with about_job(payload or b""):
+                with about_job(payload or b""), applied({dead_job: payload and (job_id, payload)}):
                     await runner.report_death(queue.name, job_id, record)

@@ -17,7 +17,7 @@ from typing import NamedTuple
 from ..connection.resp import ServerError
 from ..connection.transport import Transport
 from ..errors import ServerRefused
-from ..ids import gate_group, mint
+from ..ids import created_ms, gate_group, is_valid, mint
 from ..keys import Keyspace
 from ..results import Death
 from ..scripts import script
@@ -128,10 +128,12 @@ def _read_hook(queue: str, id: str, payload: bytes) -> Hook | None:
         Keyspace(address.queue)
         hook: dict[str, object] = {"task": address.task}
         hook |= {"on_dead": address.own_hook} if address.own_hook else {}
-        hook |= {name: call[name] for name in ("arguments", "details", "carry") if name in call}
+        hook |= {name: call[name] for name in ("arguments", "details", "scheduled", "carry") if name in call}
         match call.get("died"):
             case {"id": str(dead_id), "error": str(error_bytes)}:
                 reason = error_bytes.encode("latin-1").decode(errors="replace")
+                if "scheduled" not in hook and is_valid(dead_id):
+                    hook["scheduled"] = {"ms": created_ms(dead_id)}
                 hook["death"] = {"id": dead_id, "queue": queue, "error": reason}
         hook |= {name: call[name] for name in ("project", "trace") if name in call}
         text = json.dumps(hook, ensure_ascii=False, separators=(",", ":")).encode()

@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from datetime import date, timedelta
 from typing import TypeAlias
-from zoneinfo import ZoneInfo
 
 from ..connection.resp import Reply, ServerError, checked, parse_scores
 from ..connection.transport import Transport
@@ -21,12 +19,13 @@ from ..scripts import script
 from ..support.digits import read_number
 from ..support.escaping import sanitize_record
 from ..support.facts import without_facts
-from ..support.trace_context import TASK_PREFIX
-from .cron import latest_cron_time, next_cron_time, refuse_long_step, stored_form
+from .cron import next_cron_time, refuse_long_step, stored_form
 from .dead_letter_log import task_name
-from .due_times import scheduled_member, to_datetime
+from .due_times import scheduled_member
 from .lane_names import Lane, limited_lane, resolve, with_name
-from .validation import encode_payload, require_bool, require_positive, to_unix_ms
+from .repeat import Repeat as Repeat
+from .repeat import latest_occurrence, past_occurrence, zone_of
+from .validation import encode_payload, require_bool, require_positive
 
 PAGE_SIZE = 1_000
 """The number of repeats that are read in one round trip."""
@@ -38,52 +37,6 @@ _PILE_WARNING_INTERVAL_MS = 3_600_000
 
 log: logging.Logger = logging.getLogger("emq.repeats")
 log.addFilter(sanitize_record)
-
-
-@dataclass(frozen=True, slots=True)
-class Repeat:
-    """A payload that is enqueued periodically.
-
-    Attributes:
-        name: unique within its queue.
-        payload: the payload of each of its jobs.
-        next_ms: its next due time, in Unix milliseconds by the server's clock. The time is in the past if the repeat is
-            due but has not fired yet.
-        every_ms: its interval, or 0 for a cron repeat.
-        cron: its cron expression followed by its time zone, or an empty string if it runs at an interval.
-        group: the lane of its jobs, or an empty string if the repeat has no lane of its own.
-        overlap: whether an occurrence is enqueued while the previous job is unfinished.
-    """
-
-    name: str
-    payload: bytes
-    next_ms: int
-    every_ms: int = 0
-    cron: str = ""
-    group: str = ""
-    overlap: bool = True
-
-    def after(self, now_ms: int) -> int:
-        """Return the repeat's first due time after ``now_ms``, skipping any missed occurrences.
-
-        Raises:
-            MalformedArgument: its schedule is invalid or has no later time.
-            EmqError: it is a cron repeat and ``cronsim`` is not installed.
-        """
-        if self.every_ms:
-            return self.next_ms + self.every_ms * max(0, (now_ms - self.next_ms) // self.every_ms + 1)
-        return next_cron_time(self.cron, now_ms)
-
-    def times(self, count: int) -> list[datetime]:
-        """Return the repeat's next ``count`` due times, in UTC.
-
-        Raises:
-            MalformedArgument, EmqError: as for :meth:`after`.
-        """
-        times_ms = [self.next_ms]
-        while len(times_ms) < count:
-            times_ms.append(self.after(times_ms[-1]))
-        return [datetime.fromtimestamp(ms / 1_000, UTC) for ms in times_ms[:count]]
 
 
 class Repeats:
@@ -193,7 +146,7 @@ class Repeats:
         removed_counts = [checked(reply) for reply in await self._conn.pipeline(commands)]
         return any(removed_counts)
 
-    async def run(self, name: str, *, at: datetime | None = None) -> str | None:
+    async def run(self, name: str, *, at: date | None = None) -> str | None:
         """Enqueue an extra occurrence of a repeat now, without changing its next due time.
 
         The job follows its task's ``limit`` and ``rate`` if a worker is running, but not its task's ``priority``, which
@@ -201,7 +154,8 @@ class Repeats:
 
         Args:
             at: the past occurrence to run again, which becomes ``job.scheduled_at``. By default, that is the current
-                time. A time without a zone is in the zone of the repeat's cron expression, or else in UTC.
+                time. A time without a zone is in the zone of the repeat's cron expression, or else in UTC. A date
+                stands for that day's only occurrence.
 
         Returns:
             The job's id, or ``None`` if the repeat has ``overlap=False`` and its previous job is unfinished.
@@ -217,14 +171,14 @@ class Repeats:
         record = await self._conn.command("HMGET", k.record(name), *REPEAT_FIELDS)
         repeat, due_ms = read_repeat(b"", 0, record), await self._now()
         if at is not None and any(record):
-            due_ms = _past_occurrence(repeat, at, due_ms)
+            due_ms = past_occurrence(repeat, at, due_ms)
         args = (
             name,
             "now",
             0,
             id,
             *_lane_arguments(repeat.payload, {}),
-            scheduled_member(due_ms, _zone(repeat)),
+            scheduled_member(due_ms, zone_of(repeat)),
         )
         reply = await self._conn.run(script("repeat_fire"), (k.pending, k.base), args)
         if not reply:
@@ -277,7 +231,7 @@ class Repeats:
                 # A repeat with no stored settings was cancelled. Call the script anyway, because it removes the name
                 # from the schedule.
                 next_due_ms = repeat.after(now) if any(record) else due_ms + 1
-                scheduled = scheduled_member(_latest_occurrence(repeat, now), _zone(repeat))
+                scheduled = scheduled_member(latest_occurrence(repeat, now), zone_of(repeat))
             except EmqError as error:
                 self._warn_once(name, error)
                 continue
@@ -382,41 +336,6 @@ def read_repeat(name: bytes, next_ms: int, record: Sequence[bytes | None]) -> Re
         group.decode(errors="replace"),
         overlap != b"0",
     )
-
-
-def _zone(repeat: Repeat) -> str:
-    """Return the name of a cron repeat's time zone, or an empty string."""
-    return "" if repeat.every_ms else repeat.cron.rpartition(" ")[2]
-
-
-def _latest_occurrence(repeat: Repeat, now_ms: int) -> int:
-    """Return the last of the occurrences that a due repeat has had since it last fired."""
-    if repeat.every_ms:
-        return repeat.after(now_ms) - repeat.every_ms
-    return latest_cron_time(repeat.cron, repeat.next_ms, now_ms) if repeat.cron else repeat.next_ms
-
-
-def _past_occurrence(repeat: Repeat, at: datetime, now_ms: int) -> int:
-    """Return the ``at`` of `Repeats.run` in Unix milliseconds. Raise ``MalformedArgument`` if it is invalid."""
-    if not isinstance(at, datetime):
-        raise MalformedArgument(f"at must be a datetime, not {at!r:.60}")
-    if not (repeat.payload.startswith(TASK_PREFIX) and task_name(repeat.payload, strict=True)):
-        raise MalformedArgument(
-            "at applies only to a repeat that calls a task, because a raw job has no time"
-        )
-    zone = _zone(repeat)
-    at = at if at.tzinfo else at.replace(tzinfo=ZoneInfo(zone) if zone else UTC)
-    if not 0 < (at_ms := to_unix_ms(at)) <= now_ms:
-        raise MalformedArgument(f"at must be a past time since 1970, not {at.isoformat()}")
-    # Refuse any other time, because a mistake in its zone would make the job cover another day.
-    if zone and next_cron_time(repeat.cron, at_ms - 1) != at_ms:
-        midnight = to_datetime(at_ms, zone).replace(hour=0, minute=0, second=0, microsecond=0)
-        example = to_datetime(next_cron_time(repeat.cron, to_unix_ms(midnight) - 1), zone)
-        raise MalformedArgument(
-            f"at must be an occurrence of the schedule {repeat.cron}, such as {example.isoformat()}, "
-            f"not {at.isoformat()}"
-        )
-    return at_ms
 
 
 def _lane_arguments(payload: bytes, task_lanes: Mapping[str, str | None]) -> tuple[str, int]:

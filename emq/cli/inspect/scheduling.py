@@ -129,7 +129,8 @@ def repeats(
         str | None,
         typer.Option(
             metavar="TIME",
-            help="With --run, the past occurrence to run again, like 2026-03-28T23:55 in the schedule's time zone.",
+            help="With --run, the past occurrence to run again, like 2026-03-28 or 2026-03-28T23:55 "
+            "in the schedule's time zone.",
         ),
     ] = None,
 ) -> None:

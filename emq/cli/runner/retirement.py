@@ -121,7 +121,7 @@ class Retirement:
     def _retire_at_size(self, size_mib: int) -> None:
         if not self._group.is_stopping:
             log.info(
-                "this process uses %d MiB, which is above --max-memory, and is replaced once its jobs have finished",
+                "this process uses %d MiB, which is above --max-memory, and exits once its jobs have finished",
                 size_mib,
                 extra={"event_key": "emq.work.max_memory"},
             )

@@ -133,6 +133,7 @@ async def test_a_hook_continues_the_trace_but_has_no_children(here, there):
 
     hook = json.loads((await claimed(there)).payload)
     assert hook.pop("death") == {"id": id, "queue": here.name, "error": "no hope"}
+    assert hook.pop("scheduled") == {"ms": emq.parse(id).unix_ms}
     assert hook == {"task": "export/failed", "arguments": {"number": 1}, "trace": {"traceparent": "00"}}
 
 

@@ -306,11 +306,12 @@ async def test_repeats_runs_a_past_occurrence_again(emq_, jobs):
     )
 
     await emq_("repeats", "--run", "report", "--at", "2026-03-28T23:55")
-    refusal = await emq_("repeats", "--run", "report", "--at", "2026-03-29", code=1)
+    refusal = await emq_("repeats", "--run", "report", "--at", "2026-03-29T23:55Z", code=1)
+    await emq_("repeats", "--run", "report", "--at", "2026-03-27")
     await emq_("repeats", "--run", "report", "--at", "yesterday", code=2)
     await emq_("repeats", "--at", "2026-03-28T23:55", code=2)
     await emq_("repeats", "--run", "missing", "--at", "2026-03-28T23:55", code=1)
 
-    (claim,) = await jobs.claim_batch(9)
-    assert held_job(claim.payload).scheduled_at.isoformat() == "2026-03-28T23:55:00+01:00"
+    times = [held_job(claim.payload).scheduled_at.isoformat() for claim in await jobs.claim_batch(9)]
+    assert times == ["2026-03-28T23:55:00+01:00", "2026-03-27T23:55:00+01:00"]
     assert "2026-03-29T23:55:00+02:00" in refusal.stderr

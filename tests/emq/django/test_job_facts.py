@@ -66,6 +66,33 @@ async def test_scheduled_at_is_in_the_project_s_zone(valkey_url, jobs, use_tz):
         assert {time.utcoffset() for time in times} == {timedelta(hours=9) if use_tz else None}
 
 
+async def test_a_receiver_has_the_time_of_a_task_that_timed_out(valkey_url, jobs):
+    async def hanging_report() -> None:
+        started.set()
+        await asyncio.Event().wait()
+
+    def on_finished(**_) -> None:
+        times.append(emq.django.scheduled_at())
+
+    times, started, run_after = [], asyncio.Event(), datetime(2026, 1, 8, 12, tzinfo=UTC)
+    with django_project(valkey_url, [jobs.name], None):
+        from emq.django import options
+        from emq.django.framework import signals
+
+        task = django_task(options(attempts=1, timeout=3_600)(hanging_report), queue_name=jobs.name)
+        in_view(task.using(run_after=run_after).enqueue)
+        signals.task_finished.connect(on_finished)
+        try:
+            async with running(emq.Worker(jobs, django_handler())) as worker:
+                await until(started.is_set)
+                age_calls(worker, 3_601)
+                await until(lambda: times)
+        finally:
+            signals.task_finished.disconnect(on_finished)
+
+    assert times == [run_after]
+
+
 @pytest.mark.parametrize("has_outbox", [True, False], ids=["outbox", "direct"])
 async def test_an_id_reaches_its_task_follow_up_and_signals(valkey_url, jobs, tmp_path, has_outbox):
     def carried_job(label: str) -> None:

@@ -194,6 +194,7 @@ def test_any_other_value_is_left_out_with_one_warning(emq_worker, caplog):
     assert seen == [("-", "acme")] * len(values)
     (warning,) = records(caplog, "emq.tasks.not_carried")
     assert "secret" not in warning.getMessage()
+    assert warning.args == ("request_id", "is larger")
 
 
 def test_a_worker_sets_only_what_the_task_s_own_app_lists(emq_worker):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import random
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, date, datetime, timedelta
 from zoneinfo import ZoneInfo
 
 import pytest
@@ -131,6 +131,7 @@ async def test_a_run_by_hand_is_in_the_schedule_s_zone(jobs):
 
     await repeats.run("task:report")
     await repeats.run("task:report", at=datetime(2026, 1, 8, 23, 55))
+    await repeats.run("task:report", at=date(2026, 3, 29))
     await repeats.run("task:report", at=datetime(2026, 6, 8, 21, 55, tzinfo=UTC))
     await reports.report.using(at=datetime(2026, 2, 1, 23, 30, tzinfo=UTC)).aenqueue()
 
@@ -138,6 +139,7 @@ async def test_a_run_by_hand_is_in_the_schedule_s_zone(jobs):
     assert sorted(await reports.run()) == [
         "2026-01-08T23:55:00+01:00",
         "2026-02-02T00:30:00+01:00",
+        "2026-03-29T23:55:00+02:00",
         "2026-06-08T23:55:00+02:00",
         "2026-07-02T00:30:00+02:00",
     ]
@@ -146,7 +148,13 @@ async def test_a_run_by_hand_is_in_the_schedule_s_zone(jobs):
 @pytest.mark.parametrize(
     ("name", "at", "problem"),
     [
-        ("task:report", datetime(2026, 1, 8, 23, 55, tzinfo=UTC), r"such as 2026-01-09T23:55:00\+01:00"),
+        ("task:report", datetime(2026, 1, 8, 23, 55, tzinfo=UTC), r"such as 2026-01-08T23:55:00\+01:00"),
+        ("task:report", datetime(2026, 1, 8, 23, 50), r"such as 2026-01-08T23:55:00\+01:00"),
+        ("task:report", datetime(2026, 7, 1, 13), r"such as 2026-06-30T23:55:00\+02:00"),
+        ("task:report", date(2026, 7, 1), "must be a past time"),
+        ("twice", date(2026, 1, 8), "exactly one occurrence"),
+        ("twice", date(2026, 1, 9), "exactly one occurrence"),
+        ("hourly", date(2026, 1, 8), "exactly one occurrence"),
         ("task:report", datetime(2026, 7, 1, 23, 55, tzinfo=BERLIN), "must be a past time"),
         ("task:report", datetime.min, "must be a past time"),
         ("task:report", "2026-01-08T23:55", "must be a datetime"),
@@ -157,11 +165,32 @@ async def test_a_run_by_hand_refuses_a_time_that_was_no_occurrence(jobs, name, a
     reports = Reports(jobs)
     await reports.register("2026-07-01T12:00Z")
     await jobs.repeats.every("raw", HOUR, "text")
+    await jobs.repeats.every("hourly", HOUR, payload := reports.report.job()[1])
+    await jobs.repeats.cron("twice", "0 0,12 8 * *", payload)
 
     with pytest.raises(emq.errors.MalformedArgument, match=problem):
         await reports.at("2026-07-01T12:00Z").run(name, at=at)
 
     assert (await jobs.counts()).waiting == 0
+
+
+async def test_a_hook_has_the_time_of_the_job_that_died(jobs):
+    app, times = emq.App(jobs.conn.url), []
+
+    @app.task(queue=jobs.name)
+    def alert(job: emq.SyncJob) -> None:
+        times.append(job.scheduled_at)
+
+    report = app.task(name="report", queue=jobs.name, attempts=1, on_dead=alert)(lambda: 1 / 0)
+    repeats = Repeats(jobs.conn, jobs.name)
+    await repeats.cron("nightly", "55 23 * * *", report.job()[1], tz=BERLIN.key)
+    await repeats.run("nightly", at=date(2026, 1, 8))
+    await repeats.cancel("nightly")
+    await report.using(id=(old_id := "JOB0KHTOWnGLuA")).aenqueue()
+    await run_until_empty(jobs, emq.tasks(app))
+
+    assert sorted(map(ms, times)) == sorted([ms("2026-01-08T23:55+01"), created_ms(old_id)])
+    assert {time.tzinfo for time in times} == {BERLIN, UTC}
 
 
 STAMP, TRACE = ',"project":"shop"', ',"trace":{"traceparent":"00"}'
