@@ -139,7 +139,7 @@ def remove(
 ) -> None:
     """Delete jobs permanently.
 
-    A worker that is running one of them can no longer complete it.
+    A worker that is running one of them can no longer complete it. A completed job stays in its task's history.
 
     --task and --lane delete waiting jobs and scheduled retries, but no running job. Their parents follow on_death.
     """

@@ -36,7 +36,8 @@ async def describe_coverage(queues: Iterable[Queue]) -> str:
         return "No completed job is on record. A job leaves a record only if its task has the history option."
     more = f", and {len(tasks) - _NAMED_TASKS:,} more tasks" if len(tasks) > _NAMED_TASKS else ""
     named = ", ".join(tasks[:_NAMED_TASKS])
-    return f"The history has only {named}{more}. Other jobs may have completed without a record."
+    others = "Other jobs may have completed without a record, or may be waiting, running or dead."
+    return f"The history has only {named}{more}. {others}"
 
 
 def format_value(value: object, indent: int | None = None) -> str:

@@ -208,7 +208,8 @@ class Admin:
         """Delete the records that match every given filter of :meth:`completed`, and return their number.
 
         Here, ``text`` does not match part of a longer word, number or email address, which may be someone else's.
-        Unfinished jobs, dead letters and results are not changed, and a job that completes later leaves a new record.
+        The results of those jobs are deleted too. Unfinished jobs and dead letters are not changed, and a job that
+        completes later leaves a new record.
 
         Raises:
             MalformedArgument, MalformedId: no filter is given, or one is empty or invalid; nothing was sent.

@@ -79,7 +79,7 @@ class CompletedJobs:
         """Delete the matching records, and return their number. An empty argument matches every record."""
         _require_text(task=task, id=id, text=text)
         pattern, matches, count = f"{gate(id)} *" if id else "*", text_matcher(text, is_whole=True), 0
-        for name in [task] if task else await self._starts(""):
+        for name in await self._starts(task) or filter(None, [task]):
             key = self._keys.history(name)
             async for page in self._scan_pages(key, pattern):
                 if records := [record for record, _ in page if matches(record)]:
@@ -87,7 +87,7 @@ class CompletedJobs:
         return count
 
     async def delete(self, task: str, records: Sequence[bytes]) -> int:
-        """Delete these records of a task, and return how many of them were still there.
+        """Delete these records of a task with their jobs' results, and return how many records were still there.
 
         Source: lua/history_forget.lua
         """
@@ -105,6 +105,12 @@ class CompletedJobs:
         """Return the earliest time of an unexpired record for each task that has a history, or only for ``task``."""
         settings = pairs(await self._conn.command("HGETALL", self._keys.completed))
         now_ms = await self._conn.clock(self._keys.base) if settings else 0
+        # The name of a Django task is a dotted path, but people know the task by its function's name.
+        if (
+            task not in settings
+            and len(paths := [name for name in settings if name.endswith(f".{task}")]) == 1
+        ):
+            (task,) = paths
         return {
             name: now_ms + 1 - (read_number(b"".join(settings[name].split()[1:2])) or 0)
             for name in sorted(settings)

@@ -128,7 +128,7 @@ def _whole(wanted: str) -> str:
     before = next((f"(?<!{kind})" for kind in _WORD_CHARACTERS if re.match(kind, wanted[:1])), "")
     after = next((f"(?!{kind})" for kind in _WORD_CHARACTERS if re.match(kind, wanted[-1:])), "")
     if "@" in wanted[1:]:
-        before, after = "(?<![a-z0-9_.+-])", after and "(?![.-]?[a-z0-9])"
+        before, after = "(?<![a-z0-9_.+-])(?<![a-z]')", after and "(?![.-]?[a-z0-9])"
     return before + re.escape(wanted) + after
 
 

@@ -192,6 +192,7 @@ async def test_forgetting_removes_the_text_from_every_record(jobs, keys, monkeyp
         ("1149", {"file": "order1149_v2.pdf"}, True),
         ("ada@example.org", {"to": "Ada <ada@example.org>."}, True),
         ("ada@example.org", {"to": "\u7ed9ada@example.org\u7684"}, True),
+        ("ada@example.org", {"log": "sent to 'ada@example.org'"}, True),
         ("@ada", {"text": "hi@ada!"}, True),
         ("\u674e\u660e", {"text": "\u7ed9\u674e\u660e\u7684"}, True),
         (" ada@example.org\n", {"to": "ada@example.org"}, True),
@@ -216,6 +217,7 @@ async def test_text_matches_what_people_wrote_and_not_the_names_of_fields(jobs, 
         ("149", 1490),
         ("ada@example.org", "nada@example.org"),
         ("ada@", "b.ada@example.org"),
+        ("brien@example.org", "o'brien@example.org"),
         ("ada@example.co", "ada@example.com"),
         ("ada@example.co", "ada@example.co.uk"),
     ],
@@ -226,6 +228,36 @@ async def test_part_of_a_word_finds_a_record_but_does_not_delete_it(jobs, text, 
 
     assert await jobs.admin.forget_completed(text=text) == 0
     assert len(await jobs.admin.completed(text=text)) == 1
+
+
+async def test_forgetting_deletes_a_job_s_result_but_keeps_its_id_taken(jobs, keys):
+    claims = ada, bo, reused = await claimed(jobs, 3)
+    names = ["ada", "bo", "ada"]
+    records = [
+        b"%d 5000000 %b" % (DAY_MS, encode_record(c.id, 1, 0, 0, None, n, n))
+        for c, n in zip(claims, names, strict=True)
+    ]
+    results = {claim.id: name for claim, name in zip(claims, names, strict=True)}
+    await jobs._complete_many(claims, results, DAY_MS, DAY_MS, [b"send"] * 3, records)
+    await jobs.admin.remove(reused.id)
+    await jobs.enqueue(reused.id, "a new job")
+
+    assert await jobs.admin.forget_completed(text="ada") == 2
+
+    assert b"ada" not in repr(await jobs.conn.command("HGETALL", keys.job(ada.id))).encode()
+    assert await jobs.admin.state(ada.id) == "absent"
+    assert await jobs.enqueue(ada.id, "") == emq.DUPLICATE
+    assert await jobs.conn.command("HMGET", keys.job(bo.id), "result", "linger") == [b"bo", None]
+    assert await jobs.conn.command("HMGET", keys.job(reused.id), "state", "linger") == [b"pending", None]
+
+
+async def test_a_task_may_be_named_without_its_module_unless_that_is_ambiguous(jobs):
+    for task in ("shop.tasks.send", "shop.tasks.resend", "shop.bill", "mail.bill", "a.note", "note"):
+        await record(jobs, [None], task)
+
+    for name, found in [("send", ["shop.tasks.send"]), ("bill", []), ("note", ["note"])]:
+        assert [job.task for job in await jobs.admin.completed(task=name)] == found
+        assert await jobs.admin.forget_completed(task=name) == len(found)
 
 
 async def test_a_filter_that_would_match_everything_or_is_malformed_is_refused(jobs):
