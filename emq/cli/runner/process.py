@@ -216,6 +216,8 @@ async def _serve(
             try:
                 with watchdog.watching(group.stuck, on_stuck):
                     await group.run(until_empty=config.until_empty)
+                if not group.is_stopping:  # it has ended because of --until-empty
+                    await asyncio.gather(*[_log_unfinished(conn.queue(name)) for name in config.queues])
             finally:
                 retiring.cancel()
                 report(finishing=True)
@@ -230,6 +232,19 @@ async def _serve(
         extra={"event_key": "emq.work.finished"},
     )
     return group.totals
+
+
+async def _log_unfinished(queue: Queue) -> None:
+    """Say what ``--until-empty`` has not waited for, so that its exit is not taken for the end of the work."""
+    with contextlib.suppress(EmqError, OSError):
+        if (counts := await queue.counts()).active or counts.scheduled:
+            log.info(
+                "queue %s still has unfinished jobs: %d held by other workers, and %d delayed or awaiting a retry",
+                queue.name,
+                counts.active,
+                counts.scheduled,
+                extra={"event_key": "emq.work.jobs_remain"},
+            )
 
 
 @contextlib.asynccontextmanager

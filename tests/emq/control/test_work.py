@@ -37,6 +37,7 @@ async def test_until_empty_leaves_jobs_that_are_due_later(work: Work, jobs: emq.
     assert f"working on {queue}" in log
     assert "without an outbox" in log
     assert "jobs done: 3" in log
+    assert "0 held by other workers, and 1 delayed" in log
     assert (await jobs.counts()).scheduled == 1
 
 
