@@ -28,7 +28,7 @@ class Vote(Base):
     __tablename__ = "votes"
     voter_id: Mapped[int] = mapped_column(BigInteger, primary_key=True)
     choice: Mapped[str]
-    job_id: Mapped[str]  # Look it up with `emq job count ID`.
+    job_id: Mapped[str]  # Its first job. Once a worker has run, `emq job count ID` shows it.
     counted: Mapped[bool] = mapped_column(default=False)
 
 
