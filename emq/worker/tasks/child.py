@@ -51,7 +51,7 @@ from .runner import Runner, as_async_task
 
 
 def main() -> None:
-    """Run jobs until the worker kills this process or dies."""
+    """Run jobs until the worker sends an empty message, kills this process or dies."""
     channel = socket.socket(fileno=int(sys.argv[1]))
     channel.set_inheritable(False)
     die_with_parent(int(sys.argv[2]))
@@ -63,10 +63,8 @@ def main() -> None:
     print_promptly()
     outlive_terminal()
     escape_unencodable()
-    while True:
-        location, sys.argv, log_level, options, decimal_fields, job, fields, test = json.loads(
-            _receive(channel)
-        )
+    while setup := _receive(channel):
+        location, sys.argv, log_level, options, decimal_fields, job, fields, test = json.loads(setup)
         if test:
             _redirect(*test)
         try:
@@ -184,7 +182,7 @@ def _run(runner: _ChildRunner, payload: bytes, records: WorkerRecords | None) ->
     finally:
         if records is not None:
             records.close()
-        for stream in (sys.stdout, sys.stderr):  # flush now, because this process ends by SIGKILL
+        for stream in (sys.stdout, sys.stderr):  # flush now, because this process may end by SIGKILL
             with contextlib.suppress(OSError, ValueError):
                 stream.flush()
 

@@ -47,6 +47,9 @@ START_TIMEOUT_S = 60
 """How long a child may take to start and import a task. This does not count towards the task's timeout, but it
 does count towards the worker's ``timeout_ms``."""
 
+EXIT_TIMEOUT_S = 3
+"""How long a child that is being replaced has for its ``atexit`` handlers. Sentry's takes up to two seconds."""
+
 CHILD_OPTIONS = ("strict",)
 """The options that are sent to a child, as JSON. All others take effect in the worker."""
 
@@ -160,7 +163,7 @@ class ProcessPool:
             job.payload, None if timeout_ms is None else timeout_ms / 1_000, too_slow, job
         )
         if is_error(reply):  # it may have left the process broken, as a failed GPU call does
-            await child.kill()
+            await child.retire()
         elif self.memory_limit and (size_mib := self.memory_limit.exceeding_mib(child.pid)):
             log.info(
                 "the child process of task %s uses %d MiB, which is above --max-memory, and is replaced",
@@ -168,7 +171,7 @@ class ProcessPool:
                 size_mib,
                 extra={"event_key": "emq.work.child_max_memory"},
             )
-            await child.kill()
+            await child.retire()
         else:
             self._idle_children.append(child)
         return decode_reply(reply)
@@ -213,7 +216,7 @@ class _Child:
         """Have the child import a task. If that fails, kill the child."""
         location, options, job, fields = source
         too_slow = ProcessDied(f"the task's process did not start within {START_TIMEOUT_S} s")
-        test = redirection.current()
+        test = redirection.current(for_application=True)
         # The lifespan does not run in the child, so the child needs the decimal context that it left.
         setup = [
             location,
@@ -257,14 +260,27 @@ class _Child:
                 raise too_slow from None
             raise
 
+    async def retire(self) -> None:
+        """Let an idle child exit normally, so that it sends its pending reports and its programs keep running."""
+        try:
+            with contextlib.suppress(ConnectionError, TimeoutError):
+                async with asyncio.timeout(EXIT_TIMEOUT_S):
+                    await asyncio.get_running_loop().sock_sendall(self._channel, frame_message(b""))
+                    await self._wait()
+        finally:
+            await self.kill()
+
     async def kill(self) -> None:
-        """Kill the process group, and wait for the child without blocking the event loop."""
+        """Kill the process group, unless the child has exited, and wait for the child."""
         try:
             _kill_group(self._process)
-            while self._process.poll() is None:  # noqa: ASYNC110 - a thread could be queued behind tasks
-                await asyncio.sleep(0.002)
+            await self._wait()
         finally:
             self._finalize()
+
+    async def _wait(self) -> None:
+        while self._process.poll() is None:  # noqa: ASYNC110 - a thread could be queued behind tasks
+            await asyncio.sleep(0.002)
 
     async def _read(self, size: int) -> bytearray:
         data = bytearray()

@@ -1,6 +1,7 @@
 """Tasks for child processes. This module imports little, so that they start quickly."""
 
 import asyncio
+import atexit
 import ctypes
 import gc
 import os
@@ -119,3 +120,13 @@ async def raise_in_group(*errors: BaseException) -> None:
 @app.task(process=True, attempts=3)
 async def give_up_in_group() -> None:
     await raise_in_group(emq.Dead("no such customer"))
+
+
+@app.task(process=True, attempts=1)
+def fail_with_unfinished_work(folder: Path, hangs: bool) -> None:
+    """Leave a report for the exit, as Sentry's client does, and a running program."""
+    atexit.register((folder / "report").write_text, str(subprocess.Popen(["sleep", "60"]).pid))
+    if hangs:
+        atexit.register(time.sleep, 600)
+    (folder / "pid").write_text(str(os.getpid()))
+    raise OSError

@@ -99,6 +99,28 @@ async def test_the_next_job_gets_the_original_folder_and_after_an_error_a_new_pr
     assert (folder, pid == first_pid) == (os.getcwd(), is_reused)
 
 
+async def test_a_child_that_is_replaced_exits_normally_and_leaves_its_programs(
+    default_queue, tmp_path, monkeypatch
+):
+    monkeypatch.setattr("emq.worker.tasks.processes.EXIT_TIMEOUT_S", 60)
+    await process_tasks.fail_with_unfinished_work.aenqueue(tmp_path, hangs=False)
+
+    await run_until_empty(default_queue, emq.tasks(process_tasks.fail_with_unfinished_work))
+
+    program = int((tmp_path / "report").read_text())
+    assert alive(program)
+    os.kill(program, signal.SIGKILL)
+
+
+async def test_a_child_that_is_replaced_but_does_not_exit_is_killed(default_queue, tmp_path, monkeypatch):
+    monkeypatch.setattr("emq.worker.tasks.processes.EXIT_TIMEOUT_S", 0.05)
+    await process_tasks.fail_with_unfinished_work.aenqueue(tmp_path, hangs=True)
+
+    stats = await run_until_empty(default_queue, emq.tasks(process_tasks.fail_with_unfinished_work))
+
+    assert (stats.dead, alive(int((tmp_path / "pid").read_text()))) == (1, False)
+
+
 async def test_jobs_still_run_after_a_deploy_has_deleted_the_workers_folder(
     default_queue: emq.Queue, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
