@@ -70,8 +70,8 @@ class PydanticType:
 def validator_of(annotation: Any) -> Callable[[object], object] | None:
     """Return a function that raises ``ValueError`` if a value breaks a constraint, and otherwise returns it as is.
 
-    It runs none of the annotation's validators. They expect raw input, and the value may already be their output, as
-    that of a ``Base64Bytes`` field is.
+    The annotation's validators never refuse a value. They expect raw input, and the value may already be their output,
+    as that of a ``Base64Bytes`` field is. But raw input is accepted if they would make it meet the constraints.
     """
     if not (constraints := tuple(filter(_is_constraint, annotation.__metadata__))):
         return None
@@ -81,10 +81,23 @@ def validator_of(annotation: Any) -> Callable[[object], object] | None:
         adapter = TypeAdapter(Annotated[Any, *constraints])
 
     def validate(value: object) -> object:
-        _call(adapter, adapter.validate_python, value)
+        try:
+            _call(adapter, adapter.validate_python, value)
+        except Mismatch:
+            if len(constraints) == len(annotation.__metadata__) or not _is_valid_input(annotation, value):
+                raise
         return value
 
     return validate
+
+
+def _is_valid_input(annotation: Any, value: object) -> bool:
+    try:
+        TypeAdapter(annotation).validate_python(value)
+    except Exception as error:  # a validator may raise anything for a value that is its own output
+        reraise_if_interrupt(error)
+        return False
+    return True
 
 
 def _is_constraint(metadata: object) -> bool:
