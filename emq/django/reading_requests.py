@@ -2,21 +2,25 @@
 
 `emq.django.sqlite` makes every transaction take the write lock at its start. A page would then fail whenever a task or
 another page held that lock for five seconds. So the transaction around a GET's view takes the lock only if it writes.
+Taking it that late can fail, so a view that has written once gets the lock from its start in later requests.
 """
 
 from __future__ import annotations
 
 import contextlib
 import functools
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from django.db import OperationalError, connections
 
 _READING_METHODS = ("GET", "HEAD", "OPTIONS")
 _NO_WRITE = ("SELECT", "SAVEPOINT", "RELEASE", "ROLLBACK")
+_WRITE = ("INSERT", "UPDATE", "DELETE", "REPLACE")
 
 _aliases: list[str] = []
+_writing_views: dict[tuple[int, str], object] = {}
+"""The views that have written, by their id and the database. A view need not be hashable."""
 
 
 def defer_reading_requests(aliases: Sequence[str]) -> None:
@@ -42,12 +46,26 @@ def _wrap_atomic_views() -> None:
         def call(request: Any, /, *args: Any, **kwargs: Any) -> Any:
             with contextlib.ExitStack() as stack:
                 for alias in aliases if request.method in _READING_METHODS else ():
-                    stack.enter_context(connections[alias].execute_wrapper(_DeferredTransaction()))
+                    if (id(view), alias) not in _writing_views:
+                        stack.enter_context(_deferring(view, alias))
                 return atomic_view(request, *args, **kwargs)
 
         return call if aliases else atomic_view
 
     BaseHandler.make_view_atomic = make_view
+
+
+@contextlib.contextmanager
+def _deferring(view: object, alias: str) -> Iterator[None]:
+    # Django's `execute_wrapper` removes the last wrapper, which may be one that the project has added meanwhile.
+    wrappers = connections[alias].execute_wrappers
+    wrappers.append(transaction := _DeferredTransaction())
+    try:
+        yield
+    finally:
+        wrappers.remove(transaction)
+        if transaction.has_written:
+            _writing_views[id(view), alias] = view
 
 
 class _DeferredTransaction:
@@ -59,6 +77,7 @@ class _DeferredTransaction:
     """
 
     def __init__(self) -> None:
+        self.has_written: bool = False
         self._transactions = 0
         self._statements: list[tuple[str, Any]] = []
         self._conflict: OperationalError | None = None
@@ -69,6 +88,7 @@ class _DeferredTransaction:
             sql = "BEGIN" if self._transactions == 1 else sql
         if self._transactions != 1 or not context["connection"].in_atomic_block:
             return execute(sql, params, many, context)
+        self.has_written |= sql.lstrip()[:7].upper().startswith(_WRITE)
         if self._conflict is not None and not sql.startswith(_NO_WRITE):
             raise self._conflict
         if many:  # its parameters may be an iterator, which cannot be used twice

@@ -143,6 +143,31 @@ def test_a_get_request_never_overwrites_a_change_that_it_has_not_read(task, task
     assert query("SELECT n FROM stock") == [(9,)]
 
 
+def test_a_view_that_has_written_holds_the_lock_from_its_start_in_later_requests(task):
+    def view(request):
+        is_held = holds_the_lock(task)
+        query("SELECT random()")  # this could not be repeated after a conflict
+        query("INSERT INTO notes VALUES ('seen')")
+        return is_held
+
+    def reader(request):
+        return read(request) and holds_the_lock(task)
+
+    assert [serve(each) for each in (reader, view, view, reader)] == [False, False, True, False]
+
+
+def test_a_wrapper_that_the_project_adds_during_a_request_stays(task):
+    def log_query(execute, *arguments):
+        return execute(*arguments)
+
+    wrappers = connections[DATABASE].execute_wrappers
+    before = [*wrappers]
+
+    serve(lambda request: wrappers.append(log_query))  # as a receiver of connection_created does
+
+    assert wrappers == [*before, log_query]
+
+
 def test_another_error_neither_takes_the_lock_nor_prevents_a_write(task):
     def view(request):
         with pytest.raises(OperationalError, match="no such table"):
