@@ -18,6 +18,10 @@ class _Task(Protocol):
     queue_name: str
 
 
+class _AppProducer(sync.Producer):
+    _is_of_application = True
+
+
 class AppContext:
     """An app's connection, and the queues that it has used or named.
 
@@ -62,7 +66,7 @@ class AppContext:
     @cached_property
     def producer(self) -> sync.Producer:
         """The app's connection, which is created at first use."""
-        return sync.Producer(self.url)
+        return _AppProducer(self.url)
 
     def queue(self, name: str) -> sync.Queue:
         """Return the queue with this name. Raise ``MalformedQueue`` if the name is invalid."""

@@ -111,7 +111,7 @@ class EmqBackend(_VersionChecked):
         Raises:
             ImproperlyConfigured: a test needs a private server, and none can be started.
         """
-        return url_in_use(self.test_url or self.url) if is_testing() else self.url
+        return url_in_use(self.test_url or self.url, for_application=True) if is_testing() else self.url
 
     def validate_task(self, task: Any) -> None:
         """Raise ``InvalidTask`` if the backend cannot run the task. Django calls this when a task is declared."""

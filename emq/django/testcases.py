@@ -76,7 +76,9 @@ def run_tasks(*apps: App, skip_delays: bool | Duration = False) -> None:
     django_queues = sorted(
         {(backend.active_url, name) for backend in backends for name in backend.queue_names()}
     )
-    app_queues = [(url_in_use(app.url), name) for app in apps for name in app.queue_names]
+    app_queues = [
+        (url_in_use(app.url, for_application=True), name) for app in apps for name in app.queue_names
+    ]
     app_task_names = {name for app in apps for name in app.tasks}
 
     def is_for_apps(payload: bytes) -> bool:

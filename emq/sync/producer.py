@@ -33,6 +33,8 @@ class Producer:
             ``None`` to retry forever. ``send_until_landed`` has its own time limit.
     """
 
+    _is_of_application = False
+
     def __init__(
         self, url: str, *, remember_ms: Milliseconds = REMEMBER_MS, within_s: Duration | None = 0
     ) -> None:
@@ -87,7 +89,7 @@ class Producer:
         """
         notice_fork()
         # An application may create its queues and handles before its tests begin, so each call looks at the route.
-        route = (test := redirection.current()) and test.route
+        route = (test := redirection.current(for_application=self._is_of_application)) and test.route
         if route == self._route and (thread := self._thread) is not None:
             return thread
         # The thread may connect only after the test has ended, so its server is chosen now.

@@ -42,7 +42,8 @@ class Isolator:
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self, item: pytest.Item) -> None:
         self._redirection = replace(self._redirection, test_due_ms=next(self._due_times))
-        install(None if item.get_closest_marker(MARKER) else self._redirection)
+        redirection.wants_real_server = bool(item.get_closest_marker(MARKER))
+        install(None if redirection.wants_real_server else self._redirection)
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_fixture_setup(self, request: pytest.FixtureRequest) -> Iterator[None]:
@@ -66,6 +67,7 @@ class Isolator:
             install(before)
 
     def pytest_unconfigure(self) -> None:
+        redirection.wants_real_server = False
         install(None)
         while private_rows.used_stores:
             _, reopen = private_rows.used_stores.popitem()

@@ -15,6 +15,7 @@ from django.utils import timezone
 
 import emq
 from emq.django import RunTasksMixin
+from emq.django.framework import task_backends
 from emq.django.under_test import private_url
 
 
@@ -43,6 +44,15 @@ def test_the_app_uses_its_own_server_outside_tests():
         setup_test_environment()
 
     assert double.queue.call(connected_url) == private_url()
+
+
+@pytest.mark.emq_real_server
+def test_a_marked_test_reaches_the_real_server_only_through_its_own_connections():
+    with emq.sync.Producer(os.environ["REDIS_URL"]) as producer:
+        assert producer.queue("default").call(connected_url) == os.environ["REDIS_URL"]
+
+    assert double.queue.call(connected_url) == private_url()
+    assert task_backends["default"].active_url == private_url()
 
 
 async def connected_url(queue):
