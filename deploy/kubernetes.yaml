@@ -57,6 +57,9 @@ spec:
           readinessProbe: {httpGet: {path: /live, port: ops}, timeoutSeconds: 5}
           resources: {requests: {cpu: 250m, memory: 192Mi}, limits: {memory: 768Mi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts: [{name: data, mountPath: /data}]
+      # Each pod keeps a copy of the deletions and bans here, and repeats them after a restore. The copy ends with its pod.
+      volumes: [{name: data, emptyDir: {}}]
 ---
 apiVersion: apps/v1
 kind: Deployment

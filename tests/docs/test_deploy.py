@@ -166,6 +166,18 @@ def test_pods_without_a_disk_neither_take_nor_monitor_daily_backups():
     ] * 4
 
 
+def test_the_bot_s_pods_can_write_the_file_of_deletions_and_bans():
+    (pod,) = [
+        each["spec"]["template"]["spec"]
+        for each in RESOURCES
+        if (each["kind"], each["metadata"]["name"]) == ("Deployment", "codemojex-bot")
+    ]
+    (container,) = pod["containers"]
+
+    mounts = {mount["mountPath"]: mount["name"] for mount in container["volumeMounts"]}
+    assert mounts["/data"] in [volume["name"] for volume in pod["volumes"]]
+
+
 def test_the_guide_creates_each_role_once():
     roles = re.findall(r"CREATE ROLE (\w+)", (DEPLOY.parent / "docs/operating/deploy.md").read_text("utf-8"))
     assert len(set(roles)) == len(roles) == 2
