@@ -16,8 +16,7 @@ from emq.errors import MalformedArgument
 from emq.queue.repeats import Repeats
 from emq.testing import run_until_empty
 from tests.emq.django.in_process import django_handler, django_project, django_task, in_view
-from tests.emq.tasks.carry_tasks import request_id
-from tests.emq.tasks.test_carry import in_request
+from tests.emq.tasks.carry_tasks import in_request, request_id
 from tests.support.steps import age_calls
 from tests.support.waiting import running, until
 
@@ -128,7 +127,7 @@ async def test_an_id_reaches_its_task_follow_up_and_signals(valkey_url, jobs, tm
     assert sorted(seen) == sorted((step, label, label) for step in steps for label in "a-b")
 
 
-@pytest.mark.parametrize("carry", ["os.sep", [request_id], ["os.sep"], ["os.missing"], ["missing"]], ids=repr)
+@pytest.mark.parametrize("carry", ["os.sep", [request_id], ["os.sep"], ["os.missing"], ["missing"]])
 def test_an_invalid_carry_option_fails_the_check_and_the_worker(valkey_url, carry):
     with django_project(valkey_url, ["default"], None, options=CARRY):
         from emq.django import EmqBackend

@@ -1,7 +1,7 @@
 """An app that carries a request's id, and logs it with a filter, as an application would."""
 
 import logging
-from contextvars import ContextVar
+from contextvars import ContextVar, copy_context
 from pathlib import Path
 
 import emq
@@ -9,6 +9,14 @@ import emq
 request_id: ContextVar[object] = ContextVar("request_id", default="-")
 
 app = emq.App(carry=[request_id])
+
+
+def in_request(value, function, *args):
+    """Call a function as a request with this id does. With ``-``, it has none."""
+    context = copy_context()
+    if value != "-":
+        context.run(request_id.set, value)
+    return context.run(function, *args)
 
 
 def log(file: Path, message: str) -> None:

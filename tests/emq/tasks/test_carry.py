@@ -7,7 +7,7 @@ import enum
 import sys
 import threading
 import uuid
-from contextvars import ContextVar, copy_context
+from contextvars import ContextVar
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -23,21 +23,13 @@ from emq.support.stamps import read_stamp
 from emq.testing import run_until_empty
 from emq.worker import carrying
 from tests.emq.tasks import carry_tasks
-from tests.emq.tasks.carry_tasks import add_request_id, request_id
+from tests.emq.tasks.carry_tasks import add_request_id, in_request, request_id
 from tests.support.log_events import records
 from tests.support.steps import age_calls, age_on_server
 from tests.support.waiting import running, until
 
 ONE_SLOT = emq.WorkerOptions(concurrency=1)
 LABELS = ["a", "-", "b", "c", "-", "-", "d"]
-
-
-def in_request(value, function, *args):
-    """Call a function as a request with this id does. With ``-``, it has none."""
-    context = copy_context()
-    if value != "-":
-        context.run(request_id.set, value)
-    return context.run(function, *args)
 
 
 def echo_in(app: emq.App, **options):
