@@ -1,22 +1,23 @@
 """The job that a task receives in a child process. Its methods ask the worker, which holds the real job.
 
-A request is `REQUEST_PREFIX` and the name of a method on one line, followed by its argument. The reply is pickled,
-because it is one of emq's own values or errors, and comes from the child's own parent.
+A request is `REQUEST_PREFIX` and the name of a method on one line, followed by its argument. The reply is a JSON
+array of a value and an error. Bytes travel in it as text, with one character for each byte.
 """
 
 from __future__ import annotations
 
-import pickle
+import json
 import threading
 from collections.abc import Callable, Coroutine
-from typing import Any, NamedTuple, NoReturn, TypeVar, cast
+from typing import Any, NamedTuple, NoReturn, TypeVar
 
+from ... import errors
 from ...app.job import HeldJob, JobRecords
 from ...app.lease import Lease
-from ...errors import EmqError, LeaseLost
+from ...errors import EmqError, LeaseLost, ServerRefused
 from ...limits import note
 from ...queue.validation import encode_payload
-from ...results import Children
+from ...results import Children, details_in, with_details
 from ...support.background import run_now
 from ...support.clock import now
 
@@ -25,6 +26,7 @@ T = TypeVar("T")
 REQUEST_PREFIX = b"?"
 """No outcome starts with this, because an outcome starts with a JSON array."""
 
+_BYTES = "latin-1"
 _NO_SOURCE = "a task with process=True has no job.source; use app.queue(job.queue)"
 
 
@@ -62,14 +64,29 @@ async def answer(job: HeldJob, request: bytes) -> bytes:
             case b"checkpoint":
                 await job.checkpoint(argument)
             case b"restore":
-                value = await job.restore()
+                value = None if (data := await job.restore()) is None else data.decode(_BYTES)
             case b"children":
-                value = await job.children()
+                children = await job.children()
+                results = {
+                    id: [result.decode(_BYTES), details_in(result).decode(_BYTES)]
+                    for id, result in children.results.items()
+                }
+                value = [results, dict(children.failures)]
             case b"lease":
                 value = job.lease.until if job.lease.held else 0.0
     except EmqError as error:
-        value = error
-    return pickle.dumps(value)
+        arguments = [error.code, error.message] if isinstance(error, ServerRefused) else [str(error)]
+        return json.dumps([None, [type(error).__name__, *arguments]]).encode()
+    return json.dumps([value, None]).encode()
+
+
+def read_answer(reply: bytes) -> Any:
+    """In the child, return the value in a reply, or raise its error."""
+    value, error = json.loads(reply)
+    if error is not None:
+        name, *arguments = error
+        raise getattr(errors, name)(*arguments)
+    return value
 
 
 class WorkerRecords(JobRecords):
@@ -129,19 +146,22 @@ class WorkerRecords(JobRecords):
         self._ask(b"checkpoint", encode_payload(data))
 
     async def restore(self, lease: Lease) -> bytes | None:
-        return cast("bytes | None", self._ask(b"restore"))
+        text: str | None = self._ask(b"restore")
+        return None if text is None else text.encode(_BYTES)
 
     async def children(self, lease: Lease) -> Children:
-        return cast("Children", self._ask(b"children"))
+        texts, failures = self._ask(b"children")
+        results = {
+            id: with_details(result.encode(_BYTES), details.encode(_BYTES))
+            for id, (result, details) in texts.items()
+        }
+        return Children(results, failures)
 
     def _ask(self, method: bytes, argument: bytes = b"") -> Any:
         with self._lock:
             if self._is_closed:
                 raise LeaseLost(f"the task of {self._fields.id} has ended; stop, and write nothing for it")
-            value = pickle.loads(self._exchange(REQUEST_PREFIX + method + b"\n" + argument))  # noqa: S301
-        if isinstance(value, EmqError):
-            raise value
-        return value
+            return read_answer(self._exchange(REQUEST_PREFIX + method + b"\n" + argument))
 
 
 class _ChildLease(Lease):

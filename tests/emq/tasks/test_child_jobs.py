@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import pickle
 from datetime import UTC, datetime
 
 import pytest
 
 import emq
+from emq.results import Children, details_in, with_details
 from emq.testing import held_job, run_until_empty
-from emq.worker.tasks.child_job import REQUEST_PREFIX, answer
+from emq.worker.tasks.child_job import REQUEST_PREFIX, JobFields, WorkerRecords, answer, read_answer
 from tests.emq.tasks.child_job_tasks import app, chatter, double, export, outlast, total
 
 pytestmark = pytest.mark.slow
@@ -58,5 +58,31 @@ async def test_a_child_is_told_of_a_lost_lease():
 
     replies = [await answer(job, REQUEST_PREFIX + method + b"\n") for method in (b"lease", b"checkpoint")]
 
-    deadline, error = map(pickle.loads, replies)
-    assert (deadline, type(error)) == (0, emq.LeaseLost)
+    assert read_answer(replies[0]) == 0
+    with pytest.raises(emq.LeaseLost, match=job.id):
+        read_answer(replies[1])
+
+
+@pytest.mark.parametrize(
+    "error", [emq.ServerRefused("OOM", "full"), emq.Uncertain("lost"), emq.NotSent("down")]
+)
+async def test_a_child_gets_the_worker_s_error(monkeypatch, error):
+    async def fail(*_):
+        raise error
+
+    monkeypatch.setattr(emq.HeldJob, "checkpoint", fail)
+    reply = await answer(held_job(), REQUEST_PREFIX + b"checkpoint\n")
+
+    with pytest.raises(type(error)) as raised:
+        read_answer(reply)
+    assert (str(raised.value), vars(raised.value)) == (str(error), vars(error))
+
+
+async def test_a_child_gets_its_children_s_bytes_details_and_failures():
+    children = Children({"a": with_details(b"\xff1", '"é"'.encode()), "b": b""}, {"c": "ValueError: é"})
+    job = held_job(children=children)
+    reply = await answer(job, REQUEST_PREFIX + b"children\n")
+
+    copy = await WorkerRecords(JobFields.of(job), lambda _: reply).children(job.lease)
+
+    assert (copy, details_in(copy.results["a"])) == (children, '"é"'.encode())
