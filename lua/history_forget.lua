@@ -23,7 +23,8 @@ local records_deleted = 0
 for i = 2, #ARGV do
   if redis.call('ZREM', source, ARGV[i]) == 1 then
     size, records_deleted = size - size_of(ARGV[i]), records_deleted + 1
-    local row = base .. 'job:' .. string.match(ARGV[i], '^%w*')
+    local id = string.match(ARGV[i], '^%w*')
+    local row = base .. 'job:' .. id
     if redis.pcall('HGET', row, 'state') == 'completed' then
       redis.call('HDEL', row, 'result', 'details')
       redis.call('HSET', row, 'linger', digits(math.max(0, redis.call('PTTL', row))))

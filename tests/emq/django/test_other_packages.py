@@ -114,7 +114,7 @@ def test_a_url_object_is_held_as_text(configured, monkeypatch):
 
     backend = EmqBackend("default", settings.TASKS["default"])
 
-    assert [backend.url, backend.test_url, url_in_use(DEFAULT_URL)] == [url] * 3
+    assert [backend.url, backend.test_url, url_in_use(DEFAULT_URL, for_application=True)] == [url] * 3
 
 
 @pytest.fixture

@@ -74,8 +74,8 @@ class Shop(contextlib.ExitStack):
             return await relay.drain()
 
     async def work(self, conn: emq.Connector) -> None:
-        """Run a worker as in production, until there is nothing to do."""
-        await self.worker(conn).run(until_empty=True)
+        """Run a worker until there is nothing to do. It has one slot, so ``ran`` has the queue's order."""
+        await self.worker(conn, concurrency=1).run(until_empty=True)
 
     @contextlib.asynccontextmanager
     async def relay(self, conn: emq.Connector) -> AsyncIterator[OutboxRelay]:
