@@ -111,10 +111,14 @@ def test_the_previous_release_runs_all_that_this_one_has_left(take_over, queue):
     assert {read_stamp(letter.payload) for letter in queue.dead_letters.browse()} == {"jobs"}
 
 
-def test_this_release_runs_all_that_the_previous_one_has_left(take_over):
+def test_this_release_runs_all_that_the_previous_one_has_left(take_over, queue):
     notes = take_over(OLD, NEW)
 
-    for label, (id, request_id, time, error) in notes.items():
+    dead_ids = {f"hook of {letter.arguments['label']}": letter.id for letter in queue.dead_letters.browse()}
+    for label, (own_id, request_id, time, error) in notes.items():
+        id = (
+            dead_ids[label] if label in HOOKS[2:] else own_id
+        )  # 0.12.0 recorded the other deaths without an id
         assert (request_id, datetime.fromisoformat(time).timestamp()) == ("-", created_ms(id) / 1_000)
         assert time.endswith("+00:00") == (label != "report")
         assert (error is None) == (label not in HOOKS[2:])
