@@ -106,10 +106,8 @@ class CompletedJobs:
         settings = pairs(await self._conn.command("HGETALL", self._keys.completed))
         now_ms = await self._conn.clock(self._keys.base) if settings else 0
         # The name of a Django task is a dotted path, but people know the task by its function's name.
-        if (
-            task not in settings
-            and len(paths := [name for name in settings if name.endswith(f".{task}")]) == 1
-        ):
+        paths = [name for name in settings if name.endswith(f".{task}")]
+        if task and task not in settings and len(paths) == 1:
             (task,) = paths
         return {
             name: now_ms + 1 - (read_number(b"".join(settings[name].split()[1:2])) or 0)

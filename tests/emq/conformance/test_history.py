@@ -252,8 +252,10 @@ async def test_forgetting_deletes_a_job_s_result_but_keeps_its_id_taken(jobs, ke
 
 
 async def test_a_task_may_be_named_without_its_module_unless_that_is_ambiguous(jobs):
-    for task in ("shop.tasks.send", "shop.tasks.resend", "shop.bill", "mail.bill", "a.note", "note"):
+    for task in ("shop.tasks.send", "shop.tasks.resend", "shop.bill", "mail.bill", "a.note", "note", "odd."):
         await record(jobs, [None], task)
+
+    assert len(await jobs.admin.completed()) == 7
 
     for name, found in [("send", ["shop.tasks.send"]), ("bill", []), ("note", ["note"])]:
         assert [job.task for job in await jobs.admin.completed(task=name)] == found
