@@ -18,7 +18,16 @@ from pydantic import (
     TypeAdapter,
     ValidationError,
 )
-from pydantic.types import PathType, UuidVersion
+from pydantic.types import (
+    AwareDatetime,
+    FutureDate,
+    FutureDatetime,
+    NaiveDatetime,
+    PastDate,
+    PastDatetime,
+    PathType,
+    UuidVersion,
+)
 from pydantic_core import ArgsKwargs, ErrorDetails, PydanticKnownError, PydanticSerializationError, to_json
 
 from ..support.interrupts import reraise_if_interrupt
@@ -28,6 +37,11 @@ from .standard_types import QUALIFIERS
 
 # These are the forms that `standard_types` uses.
 _CONFIG = ConfigDict(ser_json_bytes="base64", val_json_bytes="base64", ser_json_inf_nan="constants")
+# These supply their own validation, which converts nothing.
+_CHECKS = (
+    *(AwareDatetime, NaiveDatetime, PastDatetime, FutureDatetime, PastDate, FutureDate),
+    *(PathType, SkipValidation, UuidVersion),
+)
 
 _QUOTING_CONTEXT = frozenset(["error", "tag", "encoding_error", "attribute", "tz_actual"])
 """The parts of pydantic's messages that come from the input, or from the application's validators."""
@@ -103,11 +117,7 @@ def _is_valid_input(annotation: Any, value: object) -> bool:
 def _is_constraint(metadata: object) -> bool:
     """Return false for metadata that supplies its own validation, unless it is known to convert nothing."""
     kind = metadata if isinstance(metadata, type) else type(metadata)
-    return not hasattr(metadata, "__get_pydantic_core_schema__") or kind in (
-        PathType,
-        SkipValidation,
-        UuidVersion,
-    )
+    return not hasattr(metadata, "__get_pydantic_core_schema__") or kind in _CHECKS
 
 
 def _outer_type(annotation: Any) -> Any:

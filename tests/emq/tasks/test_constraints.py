@@ -1,6 +1,7 @@
 """``enqueue`` checks an annotation's constraints, and runs none of its validators."""
 
 from dataclasses import make_dataclass
+from datetime import UTC, date, datetime
 from decimal import Decimal
 from pathlib import Path
 from typing import Annotated, Literal, NewType, NotRequired, TypedDict
@@ -12,14 +13,20 @@ from annotated_types import Predicate
 from pydantic import (
     UUID4,
     AfterValidator,
+    AwareDatetime,
     Base64Bytes,
     Base64Str,
     Base64UrlBytes,
     BeforeValidator,
     Field,
     FilePath,
+    FutureDate,
+    FutureDatetime,
     GetPydanticSchema,
     Json,
+    NaiveDatetime,
+    PastDate,
+    PastDatetime,
     PlainValidator,
     PositiveInt,
     SkipValidation,
@@ -86,6 +93,12 @@ def test_a_validated_field_can_be_passed_to_a_parameter_of_its_type(annotation, 
         (Upload, {"body": b"hello", "parts": [b"hello"]}, {"body": b"hello", "parts": [b"", b""]}),
         (Annotated[str, Field(pattern="^[A-Z]{3}$"), BeforeValidator(str.upper)], "usd", "dollar"),
         (Annotated[str, AfterValidator(str.lower), Predicate(str.islower)], "ADA", "7"),
+        (Annotated[datetime, AwareDatetime], datetime(2020, 1, 1, tzinfo=UTC), datetime(2020, 1, 1)),
+        (Annotated[datetime, NaiveDatetime], datetime(2020, 1, 1), datetime(2020, 1, 1, tzinfo=UTC)),
+        (Annotated[datetime, PastDatetime], datetime(2020, 1, 1), datetime(9000, 1, 1)),
+        (Annotated[datetime, FutureDatetime], datetime(9000, 1, 1), datetime(2020, 1, 1)),
+        (Annotated[date, PastDate], date(2020, 1, 1), date(9000, 1, 1)),
+        (Annotated[date, FutureDate], date(9000, 1, 1), date(2020, 1, 1)),
         (UUID4, uuid4(), uuid1()),
         (FilePath, Path(__file__), Path(__file__).parent),
     ],
