@@ -14,7 +14,7 @@ import contextlib
 import json
 import random
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from datetime import datetime
 from functools import partial
 
@@ -65,6 +65,9 @@ _MAX_ATTEMPTS = 3
 class Intake(Part):
     """Processes batches of raw Telegram updates and commits their effects to the database.
 
+    Args:
+        is_paused: see `Batch`.
+
     Attributes:
         counts: updates, by outcome.
         admitted: the number of guesses admitted.
@@ -73,13 +76,14 @@ class Intake(Part):
         is_open: maintenance is off, and the updates that it held have been processed.
     """
 
-    def __init__(self, runner: Runner, bot: Bot) -> None:
+    def __init__(self, runner: Runner, bot: Bot, is_paused: Callable[[int], bool]) -> None:
         super().__init__()
         self.counts: dict[UpdateOutcome, int] = dict.fromkeys(UpdateOutcome, 0)
         self.admitted = 0
         self.is_open = False
         self.admission, self.message_age = Histogram(), Histogram()
         self._runner = runner
+        self._is_paused = is_paused
         self._store = store = runner.store
         self._clock = runner.rules.clock
         self._router = Router(bot)
@@ -329,7 +333,7 @@ class Intake(Part):
     ) -> Batch:
         # The flag stays true until this attempt has committed, so that the attempt after a failure uses savepoints.
         uses_savepoints, self._uses_savepoints = self._uses_savepoints, True
-        batch = Batch(session, self._router, admins, raws, uses_savepoints)
+        batch = Batch(session, self._router, admins, raws, self._is_paused, uses_savepoints)
         with self._raising_lock_timeouts(), bound_contextvars(**_id_log_fields(raws)):
             if were_held:
                 updates.release_held(session.tx, [raw["update_id"] for raw in raws])

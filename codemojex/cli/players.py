@@ -62,7 +62,6 @@ def trace(name: PartialName, limit: Limit = 20, as_json: JsonLines = False) -> N
 def pause(name: Name, as_json: Json = False) -> None:
     """Stop scoring a player's guesses. New guesses wait, but guesses in flight are still scored.
 
-    A command such as /board still scores that player's waiting guesses first.
     The pause lasts until `resume`, or until the queue server loses its data.
     """
     from codemojex.scoring.guess_lanes import GuessLanes

@@ -177,7 +177,7 @@ def _bot_parts(
 
     after_commit = AfterCommit(app.bursts.add, app.announce, answers.answer, reread, wake)
     runner = Runner(app.store, rules, after_commit)
-    intake = Intake(runner, bot)
+    intake = Intake(runner, bot, app.guess_lanes.is_paused)
     entry = _build_entry(app, bot, intake, source)
     profile_monitor = ProfileMonitor(bot, entry if isinstance(entry, Webhook) else None)
     renewer = MembershipRenewer(app.store, bot, app.announce, app.clock)

@@ -56,6 +56,8 @@ class GuessLanes(Part):
         self._registry_key = f"codemojex:{{{queue}}}:shards"
         self.queues: Sequence[emq.Queue] = self._own_shards
         self._change_events: WeakSet[asyncio.Event] = WeakSet()
+        self._is_any_shard_paused, self._paused_ids = False, frozenset[int]()
+        self._pauses_lock = asyncio.Lock()  # so that an older reading never replaces a newer one
 
     @classmethod
     async def of(cls, conn: emq.Connector, settings: Settings) -> GuessLanes:
@@ -134,6 +136,20 @@ class GuessLanes(Part):
         groups = await self._own_shards[0].lanes.parked()
         return sorted(group_number(group) for group in groups if group.startswith(_PLAYER_NAMESPACE))
 
+    def is_paused(self, player_id: int) -> bool:
+        """Return whether a pause of the player or of the queue holds their guesses, as of the last `read_pauses`."""
+        return self._is_any_shard_paused or player_id in self._paused_ids
+
+    async def read_pauses(self) -> None:
+        """Update `is_paused`.
+
+        Raises:
+            EmqError: the queue is unavailable or refused the call.
+        """
+        async with self._pauses_lock:
+            self._is_any_shard_paused = any([await queue.admin.paused() for queue in self.queues])
+            self._paused_ids = frozenset(await self.paused())
+
     async def discover_shards(self) -> None:
         """Update `queues` from the list of registered shards.
 
@@ -183,7 +199,7 @@ class GuessLanes(Part):
                 await self._conn.command("ZREM", self._registry_key, name)
 
     async def run(self) -> None:
-        """Register this process's shards and discover others until `stop` is called. Outages do not end the loop."""
+        """Register this process's shards, and read the others and the pauses, until `stop`. Outages do not end this."""
         outages = OutageLog(
             "cannot read the list of shards; using the last known one",
             event_key="queue.shards_unknown",
@@ -194,6 +210,7 @@ class GuessLanes(Part):
             with outages:
                 await self.register_shards()
                 await self.discover_shards()
+                await self.read_pauses()
             await self._sleep(_POLL_INTERVAL_S)
 
     async def _copy_pauses(self, queue: emq.Queue) -> None:

@@ -173,9 +173,12 @@ class Game:
         Actions in the block return without waiting for results. On exit, scoring resumes and the context manager waits
         until the system is idle.
         """
-        async with self.hurry(), queues.paused(self.app.settings):
-            yield
-            await self.taken()
+        async with self.hurry():
+            async with queues.paused(self.app.settings):
+                await self.app.guess_lanes.read_pauses()
+                yield
+                await self.taken()
+            await self.app.guess_lanes.read_pauses()
 
     async def taken(self) -> None:
         """Wait until all updates are handled and their guesses are enqueued, whether or not they are scored."""

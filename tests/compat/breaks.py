@@ -33,9 +33,7 @@ class Break:
 
 BREAKS: list[Break] = [
     Break(GAME, "If a flow of yours leaves a race after guessing in it"),
-    Break(GAME, "If you pause a player to stop them from playing"),
     Break(GAME, "If a flow presses Hint after another hint"),
-    Break(GAME, "If a flow needs a guess to stay unscored"),
     Break(EMQ, "If an `EmqBackend` has no `OUTBOX` option"),
     Break(EMQ, "If a GET view on SQLite with `ATOMIC_REQUESTS`"),
     Break(EMQ, "If a test under `manage.py test` must reach the configured server"),

@@ -49,7 +49,7 @@ class FrontEnds:
         self.store, self.runner = store, new_runner(store, Dispatched())
         bot = plain_http_bot("7000000001:noTokenOfAnyBotInTheWorld0000000000", "http://telegram.invalid/bot")
         bot._bot_user = User(7_000_000_001, "codemojex", True, username="codemojex_bot")
-        self._intake, self._numbers = Intake(self.runner, bot), itertools.count(1)
+        self._intake, self._numbers = Intake(self.runner, bot, lambda _: False), itertools.count(1)
 
     async def say(self, player_id, command):
         number, sender = next(self._numbers), {"id": player_id, "first_name": f"Player {player_id}"}

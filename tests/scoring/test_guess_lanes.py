@@ -184,3 +184,16 @@ async def test_flood_in_one_shard_does_not_starve_another(store: Store, valkey_u
 
     # Bo's guess is not last. Its exact position depends on a race between the shards' workers.
     assert notified.index(BO.id) < len(notified) - 1
+
+
+async def test_a_running_process_learns_of_pauses(valkey_url: str, queue: str) -> None:
+    async with await emq.connect(valkey_url) as conn:
+        await GuessLanes(conn, queue).pause(7)
+
+        async with running(GuessLanes(conn, queue, 2)) as lanes:
+            await until(lambda: lanes.is_paused(7), "the pause is read")
+            assert not lanes.is_paused(8)
+
+            await lanes.queues[1].admin.pause()
+            await lanes.read_pauses()
+            assert lanes.is_paused(8)

@@ -114,7 +114,7 @@ class IntakeHarness:
             self.queued.extend, self.announced.extend, self.answers.extend, self._reread, lambda: None
         )
         self.runner = Runner(self.store, rules, after)
-        self.intake = Intake(self.runner, self.bot)
+        self.intake = Intake(self.runner, self.bot, lambda _: False)
         self.privacy_worker = PrivacyWorker(
             self.store, self.announced.extend, rules.hash_id, self.tz, lambda: self.now
         )

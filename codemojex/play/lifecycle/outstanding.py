@@ -25,6 +25,7 @@ class OutstandingGuess(NamedTuple):
 
     id: str
     game_id: int
+    player_id: int
     is_daily: bool
 
 
@@ -36,7 +37,8 @@ def find(tx: Connection, chat_ids: Collection[int]) -> dict[int, list[Outstandin
     """
     found: dict[int, list[OutstandingGuess]] = {}
     for row in tx.execute(_SELECT_OUTSTANDING, {"chats": chat_ids}) if chat_ids else ():
-        found.setdefault(row.chat_id, []).append(OutstandingGuess(row.id, row.game_id, row.is_daily))
+        guess = OutstandingGuess(row.id, row.game_id, row.player_id, row.is_daily)
+        found.setdefault(row.chat_id, []).append(guess)
     return found
 
 
@@ -63,8 +65,9 @@ def _outstanding_query() -> Any:
         ),
     ).subquery()
     is_unscored = guesses.c.scored_at.is_(None)
+    columns = guesses.c.id, guesses.c.game_id, guesses.c.player_id
     in_rooms = (
-        select(chat_rooms.c.chat_id, guesses.c.id, guesses.c.game_id, false().label("is_daily"))
+        select(chat_rooms.c.chat_id, *columns, false().label("is_daily"))
         .join_from(chat_rooms, games, (games.c.room_id == chat_rooms.c.id) & (games.c.state == IS_OPEN))
         .join(guesses, guesses.c.game_id == games.c.id)
         .where(
@@ -83,7 +86,7 @@ def _outstanding_query() -> Any:
         .scalar_subquery()
     )
     in_dailies = (
-        select(players.c.id, guesses.c.id, guesses.c.game_id, true())
+        select(players.c.id, *columns, true())
         .join_from(players, guesses, is_seat(guesses, daily_id, players.c.id))
         .where(in_list(players.c.id, "chats"), is_unscored)
     )
