@@ -80,10 +80,15 @@ def block_for(worker: Worker, seconds: float) -> None:
             eventually(lambda: acted_on and acted_on[-1] >= blocked_s)
 
 
-def age_calls(worker: Worker, seconds: float) -> None:
-    """Make the running handler calls older, and time out those that have then run for too long."""
+def backdate_calls(worker: Worker, seconds: float) -> None:
+    """Make the running handler calls older. This also works on a worker of the previous release."""
     for call in worker._dispatcher.running:
         call.started_at -= seconds
+
+
+def age_calls(worker: Worker, seconds: float) -> None:
+    """Make the running handler calls older, and time out those that have then run for too long."""
+    backdate_calls(worker, seconds)
     worker._dispatcher._context.copy().run(worker._dispatcher._timeouts.check)  # as its timer would
 
 

@@ -40,4 +40,4 @@ def show_export(request, id):
 
 
 urlpatterns = [path("signup", sign_up), path("exports", start_export), path("exports/<id>", show_export)]
-urlpatterns += [path("admin/jobs/", console.urls()), path("admin/", admin.site.urls)]
+urlpatterns = [path("admin/jobs/", console.urls()), path("admin/", admin.site.urls), *urlpatterns]

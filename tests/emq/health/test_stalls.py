@@ -26,7 +26,7 @@ from tests.emq.health.stage import OTHER_QUEUE, QUEUE, Stage
 from tests.emq.journals import add_worker, problems
 from tests.support import releases
 from tests.support.releases import NEW, OLD
-from tests.support.steps import age_calls, extend_now
+from tests.support.steps import backdate_calls, extend_now
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
@@ -451,7 +451,7 @@ async def busy(stage: Stage, count: int, concurrency: int = 16, **options: Any) 
     for _ in range(count):
         await send.using(lane=LANE).aenqueue() if not options else await send.aenqueue()
     await until(lambda: worker.stats.running)
-    age_calls(worker, 600)
+    backdate_calls(worker, 600)
     return app, worker
 
 

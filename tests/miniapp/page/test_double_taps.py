@@ -97,6 +97,12 @@ class Cast:
         await self.bo.says("/giveup")
         return Start("board")
 
+    async def link_out_of_race(self) -> Start:
+        """Ada has guessed in a race, and opens the link of another room."""
+        code = (await self.api.ok(self.bo, "PUT", "api/room"))["room"]["code"]
+        await self.ada.says("/invite", "/new", FAR)
+        return Start("board", self._link(f"r_{code}"))
+
     async def group_game(self) -> Start:
         group = await self.game.group(f"Club of {self.ada.name}", self.ada.name, self.bo.name)
         await group[self.bo.name].says("/new")

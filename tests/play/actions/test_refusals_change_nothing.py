@@ -190,7 +190,7 @@ def command_requests(harness, scene):
 
 
 def is_update_refused(router, raw, session):
-    batch = Batch(session, router, {}, [raw])
+    batch = Batch(session, router, {}, [raw], is_paused=lambda _: False)
     batch.run()
     assert batch.results[0][0] is not UpdateOutcome.POISON
     return batch.results[0][0] is UpdateOutcome.REFUSED
@@ -220,13 +220,5 @@ async def test_a_refusal_leaves_rooms_and_open_games_as_they_were(store, has_sol
         partial(try_each, requests), await harness.runner.load_gate()
     )
 
-    print(
-        len(ACTIONS),
-        len(requests),
-        sum(refusal_counts.values()),
-        len(refusal_counts),
-        len(changed),
-        Counter(n for n, _ in changed),
-    )
     assert changed == []
     assert {"games.start", "miniapp.games.accept", "miniapp.games.rematch", "/new"} <= refusal_counts.keys()
