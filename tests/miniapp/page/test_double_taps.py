@@ -261,7 +261,7 @@ def all_sheets() -> set[str]:
     ("gap_ms", "is_answered"), [(80, False), (250, True)], ids=["before the response", "after the response"]
 )
 async def test_a_double_tap_on_any_button_acts_once(game, api, phone, finger, gap_ms, is_answered):
-    phone.expected.append("status of 404")
+    phone.expected += ["status of 404", "status of 409"]  # from `broken_link` and `link_out_of_race`
     explorer = Explorer(game, api, phone, finger, gap_ms, is_answered)
 
     for scene in SCENES:
