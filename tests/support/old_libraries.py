@@ -18,8 +18,11 @@ if find_spec("typer.exceptions") is None:
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Skip the test that needs the SIGINT handler of ``asyncio.run``, without which it interrupts pytest."""
-    if item.name == "test_a_task_that_raises_keyboard_interrupt_fails_alone":
+    """Skip the tests that need the SIGINT handler of ``asyncio.run``, without which they interrupt pytest."""
+    if item.name in (
+        "test_a_task_that_raises_keyboard_interrupt_fails_alone",
+        "test_any_exception_fails_only_its_own_job[KeyboardInterrupt]",
+    ):
         pytest.skip("an old pytest-asyncio keeps Python's default SIGINT handler")
 
 

@@ -18,6 +18,7 @@ from emq.support.facts import read_fact, without_facts
 from emq.support.stamps import read_stamp
 from emq.support.trace_context import read_carrier
 from emq.testing import held_job, run_until_empty
+from tests.support.requirements import require_cron_seconds
 
 BERLIN = ZoneInfo("Europe/Berlin")
 HOUR = timedelta(hours=1)
@@ -91,6 +92,8 @@ async def test_a_cron_job_has_the_latest_occurrence_in_its_zone(jobs, cron, stop
 
 @pytest.mark.parametrize("cron", ["30 2 * * *", "*/20 1-3 * * *", "0 9 * * 1-5", "15 30 2 * * *"])
 def test_the_latest_occurrence_is_the_last_that_a_running_worker_would_have_fired(cron):
+    if len(cron.split()) == 6:
+        require_cron_seconds()
     schedule, rng = f"{cron} {BERLIN.key}", random.Random(cron)
     for start in ("2026-03-25T00:00Z", "2026-10-21T00:00Z"):
         times = [next_cron_time(schedule, ms(start))]
