@@ -23,6 +23,7 @@ import socket
 import subprocess
 import sys
 import time
+import traceback
 import weakref
 from collections.abc import Callable
 from types import ModuleType
@@ -110,8 +111,14 @@ class _Sys(ModuleType):
 
 
 def _require_existing_folder(path: object) -> None:
-    if isinstance(path, str | os.PathLike) and f"{path}/".startswith(MISSING_FOLDERS):
+    if isinstance(path, str | os.PathLike) and f"{path}/".startswith(MISSING_FOLDERS) and not _is_in_psutil():
         raise _error(errno.ENOENT, str(path))
+
+
+def _is_in_psutil() -> bool:
+    """psutil's build for Linux needs /proc, where its build for macOS asks the kernel."""
+    modules = (frame.f_globals.get("__name__", "") for frame, _ in traceback.walk_stack(sys._getframe()))
+    return any(name.startswith("psutil.") for name in modules)
 
 
 def _check_file_access(event: str, args: tuple[Any, ...]) -> None:
