@@ -150,7 +150,7 @@ async def _web_client(secret: str) -> AsyncIterator[str]:
 
 
 async def screenshot_console(
-    browser: Browser, address: str, to: Path, size: tuple[int, int] = (_WIDTH, 640), scheme: Scheme = "light"
+    browser: Browser, address: str, to: Path, size: tuple[int, int] = (1200, 680), scheme: Scheme = "light"
 ) -> None:
     """Take a screenshot of a console page once it shows live data."""
     width, height = size
