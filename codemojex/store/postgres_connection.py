@@ -15,7 +15,7 @@ from functools import partial
 from typing import Any, Self, TypeVar, cast
 
 import psycopg
-from psycopg.pq import TransactionStatus
+from psycopg.pq import PipelineStatus, TransactionStatus
 
 from codemojex.store import postgres
 from codemojex.store.driver_errors import STANDBY_WAIT_STATE
@@ -138,6 +138,9 @@ async def _with_deadline(connection: DeadlineConnection, request: Awaitable[T]) 
     except psycopg.Error as error:
         if isinstance(error, psycopg.errors.ReadOnlySqlTransaction):
             error.__cause__ = connection.primary_error
+        if connection.pgconn.pipeline_status != PipelineStatus.OFF:
+            # Fatal errors from both a server and its pooler leave the driver unable to end its pipeline or roll back.
+            await connection.close()
         if not abort_tasks:
             raise
         if isinstance(error, _StandbyWait):

@@ -110,7 +110,8 @@ async def game(pair, folder, valkey_url, queue):
             assert sorted(code for (code,) in query(pair.new, "SELECT symbols FROM guesses")) == codes
             assert (await bots.audit()).violations == []
             assert bot.code is None
-            assert not any(key in bot.output for key in ("update.quarantined", "part_crashed", "Traceback"))
+            for sign_of_a_bug in ("update.quarantined", "part_crashed", "Traceback"):
+                assert sign_of_a_bug not in bot.output, bot.output
         finally:
             for player in players[1::2]:
                 with contextlib.suppress(AttributeError):

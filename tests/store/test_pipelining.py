@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import aclosing
 from contextvars import ContextVar
 from functools import partial
 
@@ -17,6 +18,7 @@ from codemojex.store.engine import StoreDown, is_disconnect, open_store
 from codemojex.store.pipelining import run_pipelined
 from codemojex.store.threads import compute_in_thread
 from tests.play.makers import T0
+from tests.support.proxy import FaultProxy
 from tests.support.statements import round_trips, rows
 
 on_postgres = pytest.mark.matrix
@@ -141,6 +143,39 @@ async def test_a_connection_that_breaks_during_a_pipeline_is_an_outage(postgres_
     assert is_disconnect(failure.value)
     assert await rows(postgres_store, schema.players) == []
     assert len(await postgres_store.transact(register_all)) == 6
+
+
+def fatal_error(code, message):
+    """Return an ErrorResponse of PostgreSQL's protocol."""
+    fields = f"SFATAL\0C{code}\0M{message}\0\0".encode()
+    return b"E" + (4 + len(fields)).to_bytes(4) + fields
+
+
+@on_postgres
+@pytest.mark.parametrize(
+    "send",
+    [
+        lambda tx: run_pipelined(tx, sql(tx, "SELECT 1"), sql(tx, "SELECT 2")),
+        lambda tx: tx.execute(text("DELETE FROM players WHERE id = :id"), [{"id": 1}, {"id": 2}]),
+    ],
+    ids=["run_pipelined", "executemany"],
+)
+async def test_a_pipeline_that_a_server_and_its_pooler_both_end_is_an_outage(postgres_url, caplog, send):
+    """The driver takes the second error for the pipeline's last answer, before it sees the connection close."""
+    errors = fatal_error("57P01", "terminating connection") + fatal_error("08P01", "server conn crashed?")
+    async with FaultProxy(postgres_url, resp=False) as proxy, aclosing(open_store(proxy.url)) as store:
+
+        def work(tx):
+            proxy.freeze()
+            asyncio.get_running_loop().call_soon(proxy.answer, errors)
+            send(tx)
+
+        with pytest.raises(StoreDown, match="is not responding") as failure:
+            await store.transact(work)
+
+        assert is_disconnect(failure.value)
+        assert [record.message for record in caplog.records if record.exc_info] == []
+        assert len(await store.transact(register_all)) == 6
 
 
 @on_postgres

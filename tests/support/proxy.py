@@ -167,6 +167,11 @@ class FaultProxy:
         for link in self._links:
             link.muted = True
 
+    def answer(self, data: bytes) -> None:
+        """Send bytes to every connected client, as if they came from the server."""
+        for link in self._links:
+            link.answer(data)
+
     def delay(self, seconds: float) -> None:
         """Hold back every chunk of replies for ``seconds``."""
         self.faults.delay_s = seconds
@@ -245,6 +250,9 @@ class Link:
     def cut(self) -> None:
         self._to_client.transport.abort()
         self._to_server.transport.abort()
+
+    def answer(self, data: bytes) -> None:
+        self._to_client.write(data)
 
     async def _requests(self) -> None:
         """Forward requests until the client disconnects or a cut is due. Returning ends the link."""
