@@ -75,5 +75,8 @@ async def test_graceful_restarts_with_rerun_interrupted_leave_no_dead_job(
     assert not report.violations, f"{plan}; the journal and logs are in {tmp_path}"
     assert report.totals["graceful restarts"] == plan.restarts
     assert report.totals["jobs completed"] == report.totals["jobs"]
-    successes = Counter(run.id for run in report.history.runs if run.outcome == "done")
+    # The thread of a cancelled def task may reach its end before the process exits, but its job has been released.
+    successes = Counter(
+        run.id for run in report.history.runs if run.outcome == "done" and not run.was_cancelled
+    )
     assert set(successes.values()) == {1} or report.totals["shutdowns that left jobs to expire"]
