@@ -21,23 +21,26 @@ RESULTS = records.load(ROOT / "bench/results")
 APP, DJANGO, OUTBOX = "emq.App", "emq's Django backend", "emq's outbox"
 DJANGOS = [DJANGO, f"{DJANGO} with its log"]
 DJANGO_PEERS, POSTGRES_PEERS = ["django-tasks-db", "django-tasks-rq"], ["PgQueuer", "procrastinate", "Oban"]
+LIGHT_PEERS = ["cauli", "mayu", "huey"]
 
 # The words on emq's page, the section and measures that they rest on, and whose results must be above whose.
 CLAIMS = [
     ("faster than dramatiq, huey and Celery", "distant", "drain busy", [APP], ["dramatiq", "huey", "Celery"]),
+    ("Only cauli", "everyday", "drain", [APP], ["mayu", "dramatiq", "huey", "Celery"]),
     ("is faster than django-tasks-db and django-tasks-rq", "everyday", "enqueue drain", DJANGOS, DJANGO_PEERS),
 ]  # fmt: skip
 # Each loss has its words on emq's page, and its row among the reasons on the benchmarks' page.
 LOSSES = [
-    ("not in `def` tasks", "tasks on loopback | mayu |", "everyday", "drain", ["mayu"], [APP]),
-    ("or blocking enqueues", "enqueues on loopback | mayu |", "everyday", "enqueue", ["mayu"], [APP]),
-    ("huey start a job sooner", "pickup | mayu, huey |", "everyday", "pickup_ms", [APP], ["mayu", "huey"]),
-    ("huey start a job sooner", "Idle pickup | mayu, huey |", "distant", "pickup_ms", [APP], ["huey"]),
-    ("and use less memory", "memory | mayu, huey |", "everyday", "mib", [APP], ["mayu", "huey"]),
+    ("runs more `def` tasks there", "tasks on loopback | cauli |", "everyday", "drain", ["cauli"], [APP]),
+    ("huey start a job sooner", "pickup | cauli, mayu, huey |", "everyday", "pickup_ms", [APP], LIGHT_PEERS),
+    ("huey start a job sooner", "pickup | cauli, mayu, huey |", "distant", "pickup_ms", [APP], ["cauli", "huey"]),
+    ("and use less memory", "memory | cauli, mayu, huey |", "everyday", "mib", [APP], LIGHT_PEERS),
+    ("PgQueuer drains faster", "committed jobs | PgQueuer |", "transactions", "drain", ["PgQueuer"], [OUTBOX]),
+    ("It commits and", "a job | PgQueuer, procrastinate, Oban", "transactions", "enqueue", POSTGRES_PEERS, [OUTBOX]),
     ("Oban and procrastinate", "PgQueuer, procrastinate, Oban", "transactions", "pickup_ms", [OUTBOX], POSTGRES_PEERS),
     ("more memory", "memory | django-tasks-db, django-tasks-rq |", "everyday", "mib", [DJANGO], DJANGO_PEERS),
-    ("dramatiq runs more tasks", "hosted server | dramatiq", "distant", "drain busy", ["dramatiq"], [DJANGO]),
-    ("Celery start one sooner", "pickup | huey, Celery |", "distant", "pickup_ms", [DJANGO], ["huey", "Celery"]),
+    ("dramatiq run more tasks", "server | cauli, dramatiq", "distant", "drain busy", ["cauli", "dramatiq"], [DJANGO]),
+    ("start one sooner", "| cauli, huey, Celery |", "distant", "pickup_ms", [DJANGO], ["cauli", "huey", "Celery"]),
 ]  # fmt: skip
 
 
@@ -102,15 +105,6 @@ def test_a_loss_is_named_on_the_front_page_and_explained_in_the_benchmarks(loss)
     assert words in EMQ_PAGE
     assert row in BENCH_PAGE
     assert_every_round_agrees(*comparison)
-
-
-def test_a_loss_in_most_rounds_is_named_as_such():
-    runs = RESULTS["transactions"].data["runs"]
-    ratio = Ratio.of("drain", runs["PgQueuer"], runs[OUTBOX])
-
-    assert "PgQueuer drains faster in most rounds" in EMQ_PAGE
-    assert "committed jobs | PgQueuer, in most rounds |" in BENCH_PAGE
-    assert ratio.median > 1
 
 
 def assert_every_round_agrees(section, measures, higher, lower):
