@@ -94,6 +94,7 @@ class Supervisor:
         self._config = config
         self._size = size
         self._has_warned_of_script = False
+        self._was_signalled = False
         os.environ.pop(SCRIPT_VARIABLE, None)  # an inherited value was meant for another supervisor's process
         self._processes: dict[_ProcessRun, asyncio.subprocess.Process] = {}
         self._startup_error: EmqError | None = None
@@ -120,8 +121,11 @@ class Supervisor:
         return reasons[0] if len(reasons) >= self._size and all(reasons) else None
 
     def _on_signal(self) -> None:
-        let_next_signal_kill()  # a second signal kills the supervisor, and the workers exit with it
-        self._stop()
+        # The loop also calls this for each echo. Another pause would ignore the signal that is meant to kill.
+        if not self._was_signalled:
+            self._was_signalled = True
+            let_next_signal_kill()  # a second signal kills the supervisor, and the workers exit with it
+            self._stop()
 
     def _stop(self) -> None:
         if not self._stopping.is_set():

@@ -92,6 +92,38 @@ async def test_a_second_signal_ends_all_processes_at_once(work: Work, jobs: emq.
     eventually(lambda: not alive(pid))
 
 
+ECHO_IN_EACH_PAUSE = """
+import os, signal
+from emq.cli.runner import shutdown
+
+def pause():
+    os.write(1, b"paused %d\\n" % os.getpid())
+    signal.raise_signal(signal.SIGTERM)
+
+shutdown.wait_for_echo = pause
+"""
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    "flags", [(), ("--processes", "1"), ("--reload",)], ids=["alone", "processes", "reload"]
+)
+async def test_an_echo_neither_kills_nor_starts_another_pause(work: Work, jobs: emq.Queue, flags) -> None:
+    """No signal kills during a pause, so a pause for each echo would make a held Ctrl-C do nothing."""
+    (work.folder / "sitecustomize.py").write_text(ECHO_IN_EACH_PAUSE)
+    work.environment["PYTHONPATH"] = str(work.folder)
+    await jobs.enqueue_many(pairs(1))
+    running = await work.start("letters:wait_for_file", "--grace", "600", *flags)
+    assert await running.line() == "begun"
+
+    running.process.send_signal(signal.SIGTERM)
+    assert await running.line() == (pause := f"paused {running.process.pid}")
+    (work.folder / "go").touch()
+    code, lines, _ = await running.ended()
+
+    assert (code, "ended" in lines, lines.count(pause)) == (0, True, 0)
+
+
 @pytest.mark.thorough
 async def test_a_frozen_process_is_killed_after_the_shutdown_deadline(work: Work, jobs: emq.Queue) -> None:
     await jobs.enqueue_many(pairs(1))
